@@ -223,17 +223,26 @@ releases:
         egress IP, list the CIDR only once.
       - Instance types with less than 1 GiB of memory are refused, unless the cluster
         already has them.
+      - Messages of ``evernat``, notifications and drift checks are reworded. JSON
+        keys, problem kinds, exit codes, metrics and alert names are unchanged. Update
+        scripts that match message text, including ``barred_why`` and a move's ``why``.
       - On an active node whose lost peer is still running, ``evernat status`` reports
         a partition and exits with 1.
       - Terraform - a cluster with Elastic IP failover, one egress IP and no ``client_cidrs``
         now serves the VPC's CIDR blocks, so a new subnet has NAT at once. Other clusters
         with Elastic IP failover also serve any subnet whose default route leads to
         them.
+      - The IAM statements of the playbooks have the same IDs as those of the Terraform
+        module, so the first ``site`` rewrites the instances' policy.
       - The command ``evernat egress list`` now keeps the configured entries, and
         comments out web addresses without a name.
       - The egress filter now uses the conntrack labels, so your own rules must not
         set them. Its daemon resolves names from ``/etc/hosts`` and ``/etc/resolv.conf``,
         and no longer through other NSS modules.
+      - The examples ``pair.example.yml``, ``pairs.yml``, ``terraform/examples/vpc``
+        and ``company`` select Elastic IP failover. The default is unchanged. If you
+        deployed an example in place, remove its new ``failover`` or ``provision_failover``
+        line. Otherwise the run is refused before any change.
       - Unless ``client_cidrs`` is set, ``provision_hosts`` with only one egress IP
         admits the whole VPC, and a multi-AZ cluster also admits the subnets of unlisted
         route tables that lead to it.
@@ -244,6 +253,9 @@ releases:
         a free Elastic IP for about 30 s after a move, and while its peer is unreachable.
       - 'With ``provision_put_routes: false``, the role ``provision`` replaces an
         egress IP in ``tasks_from: routes`` instead of ``main``.'
+      - With one egress IP, ``monitoring_cloudwatch_gateways`` accepts the cluster's
+        name as the key. Single-AZ Elastic IP clusters ignored that key, so their
+        ``NatGatewayId`` changes to its value. Unknown keys cause a warning.
       bugfixes:
       - A Terraform ``apply`` that was killed while it waited can be repeated. The
         instances delete the stack that it left, for which their role gains ``cloudformation:DeleteStack``
@@ -269,15 +281,18 @@ releases:
         no longer reports its routes as an outage.
       - Terraform - errors of CloudFormation, Auto Scaling or S3 no longer get a working
         instance terminated, and transient AWS errors no longer fail a rollout.
+      - The drift check no longer reports the network ACL of an IPv6-only subnet as
+        blocking IPv4 clients.
       - The drift check reads the exclusions from VPC Block Public Access with a page
         size, which EC2 requires.
       - The node that has the Elastic IP restarts NAT without EC2.
       - '``evernat status`` reports a failed stop and a full ``/run`` as such.'
       - '``teardown`` no longer reports success when AWS has kept an Elastic IP. After
         an error, it lists the remaining steps.'
+      - '``trial`` no longer chooses an IPv6-only subnet for its client.'
       major_changes:
       - A settled cluster makes fewer AWS calls, and so fewer CloudTrail events. Terraform's
-        instances no longer poll CloudFormation or Auto Scaling.
+        instances no longer poll CloudFormation.
       - Changing ``provision_elastic_ips`` no longer stops NAT, and your own previous
         address need not be disassociated first.
       - Flows no longer stay dead after a firewall flush or a change of the egress
@@ -288,6 +303,10 @@ releases:
       - NAT resumes while a large conntrack table is still being loaded. The start's
         log line then omits ``commit``, and a later ``action=commit`` line has the
         duration.
+      - NAT64, whose connections survive a failover. Enable it with ``provision_nat64``
+        or the Terraform input ``nat64``, for which the deployer needs ``ec2:AssignIpv6Addresses``
+        and ``ec2:UnassignIpv6Addresses``. It adds the problems ``nat64-down`` and
+        ``nat64``, the metrics ``evernat_nat64_*`` and the alert ``EvernatNat64Repaired``.
       - New single-AZ clusters use a spread placement group (``placement_group``,
         ``provision_placement_group``), and burstable instances launch with unlimited
         CPU credits. An upgrade replaces no instance.
@@ -321,7 +340,7 @@ releases:
         with ``provision_replace_default_routes``). It removes both from a previous
         cluster''s IAM policy.'
       release_summary: Elastic IP failover completes interrupted moves, and tolerates
-        a slow or unavailable EC2 API.
+        a slow or unavailable EC2 API. IPv6-only clients get NAT64.
       security_fixes:
       - Removing a name from the egress filter's list now ends its connections even
         if similar names remain, such as other S3 buckets.
@@ -331,4 +350,5 @@ releases:
     - deployment.yml
     - egress.yml
     - migrations.yml
-    release_date: '2026-12-28'
+    - nat64.yml
+    release_date: '2026-12-29'
