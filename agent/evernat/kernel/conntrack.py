@@ -210,11 +210,6 @@ def flows(piece: bytes, family: int = socket.AF_INET) -> Iterator[tuple[Flow, Fl
         offset += max(16, (length + 3) & ~3)
 
 
-def flow(key: bytes) -> Flow:
-    """Decode a tuple from `read`."""
-    return _decode(key[4:])
-
-
 def _both_flows(body: bytes) -> tuple[Flow, Flow]:
     values = netlink.attributes(body, 4)
     return _decode(values[TUPLE]), _decode(values[REPLY_TUPLE])

@@ -45,7 +45,6 @@ def main() -> None:
             for family in (socket.AF_INET, socket.AF_INET6)
         ],
         "flows": [original, reply],
-        "decoded": [conntrack.flow(each[0]) for each in conntrack.read(table, socket.AF_INET6)],
         "lookups": [conntrack.lookup(each) for each in (original, reply, reply._replace(source_port=10))],
         "echo": conntrack.lookup(echo, is_reply=True),
     }

@@ -90,5 +90,5 @@ def test_conntrack_entries_of_both_families_are_read_separately() -> None:
     result = told_by("conntrack_steps.py")
     flows = [[17, "::1", "::1", 4000, 9], [17, "::1", "fd00::1", 9, 5000]]
     assert result["events"] == [[["127.0.0.1"] * 2], [["::1"] * 2]]
-    assert (result["flows"], result["decoded"], result["lookups"]) == (flows, flows[:1], [flows, flows, None])
+    assert (result["flows"], result["lookups"]) == (flows, [flows, flows, None])
     assert result["echo"] == [[58, "::1", "::1", 77, 77]] * 2
