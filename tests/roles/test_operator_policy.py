@@ -23,6 +23,8 @@ from lab.aws.settings import DEBIAN_13_AMI
 OTHERS = {"ec2:StopInstances", "ec2:AttachNetworkInterface", "ec2:AssignPrivateIpAddresses"}
 # AWS asks for it itself, at an account's first Auto Scaling group.
 OTHERS |= {"iam:CreateServiceLinkedRole"}
+# NAT64 needs an existing VPC, so test_operator_policy_existing_vpc.py checks that these are used.
+OTHERS |= {"ec2:AssignIpv6Addresses", "ec2:UnassignIpv6Addresses"}
 REPLACEMENT = Path(__file__).parent / "replacement.yml"
 OF_PAIR = [{"Name": f"tag:{TAG}", "Values": ["nat"]}]
 TRUST = {"Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}, "Action": "sts:AssumeRole"}

@@ -18,7 +18,7 @@ from botocore.exceptions import ClientError
 from emulated_site import OPERATOR_POLICY, Site
 
 from lab import ROOT
-from lab.account import OF_ONE_INTERFACE, make_account
+from lab.account import OF_ONE_INTERFACE, add_ipv6, make_account
 from lab.aws.settings import DEBIAN_13_AMI
 
 PLAYBOOKS = ROOT / "playbooks"
@@ -53,6 +53,14 @@ def test_a_running_pair_comes_within_the_boundary_and_is_changed(operator: Site)
     (name,) = (each["RoleName"] for each in operator.iam.list_roles()["Roles"] if each["RoleName"].startswith("nat-"))
     found = operator.iam.get_role(RoleName=name)["Role"]
     assert found["PermissionsBoundary"]["PermissionsBoundaryArn"] == operator.boundary
+
+
+def test_nat64_is_enabled_and_disabled(operator: Site) -> None:
+    operator.account = add_ipv6(operator.ec2, operator.account)
+    for is_enabled in (True, False):
+        operator.provision(**pair(operator, provision_elastic_ips=[operator.own_address], provision_nat64=is_enabled))
+        assert bool(operator.eni().get("Ipv6Addresses")) is is_enabled
+    assert {"ec2:AssignIpv6Addresses", "ec2:UnassignIpv6Addresses"} <= operator.rights
 
 
 def test_a_trial_has_its_machines(operator: Site) -> None:
