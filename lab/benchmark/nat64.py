@@ -38,6 +38,8 @@ PLAIN, DIRECTIONS = "plain", ("download", "upload")
 MIN_RATIO, MAX_EXTRA_MIB = 0.8, 10
 MAC, CLIENTS, CLIENT, ROUTER = "06:00:00:00:00:01", "2001:db8:2::/64", "2001:db8:2::5", "fe80:ec2::1"
 CHUNK_BYTES, TIMEOUT_SECONDS, IDLE_SECONDS = 1 << 20, 120, 30
+# NAT64 does not change the CIB. These daemons take 40 MiB more or less each, depending on the cluster's history.
+UNSTEADY_DAEMONS = ("pacemaker-based", "pacemaker-sched")
 SERVICE = {"public_ip": ELASTIC_IP, "address": FLOATING_ADDRESS, "mark": SERVICE_MARK, "client_cidrs": [PRIVATE_CIDR]}
 # For each data path of the role: its rules template and its services.
 VARIANTS: Mapping[str, tuple[str, list[object]]] = {
@@ -80,8 +82,8 @@ class Sample(NamedTuple):
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
-    parser.set_defaults(runs=25)
-    parser.add_argument("--mebibytes", type=int, default=20, metavar="N", help="per transfer; default: %(default)s")
+    parser.set_defaults(runs=100)
+    parser.add_argument("--mebibytes", type=int, default=10, metavar="N", help="per transfer; default: %(default)s")
     parser.add_argument("--no-cluster", action="store_true", help="measure only TAYGA's memory, not that of the nodes")
 
 
@@ -214,7 +216,7 @@ def _idle_mib(options: argparse.Namespace, has_nat64: bool) -> float:
         samples = []
         for _ in range(IDLE_SECONDS):
             time.sleep(1)
-            sizes = [host.memory_bytes() for host in cluster.lab.pair_hosts()]
+            sizes = [host.memory_bytes(without=UNSTEADY_DAEMONS) for host in cluster.lab.pair_hosts()]
             samples.append(sum(sizes) / len(sizes) / 2**20)
         return median(samples)
 

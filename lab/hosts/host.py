@@ -232,9 +232,9 @@ class Host:
         """CPU time that all processes of this boot have used. Raises HostError if the host is off."""
         return cgroup.cpu_seconds(self._cgroup_in_use())
 
-    def memory_bytes(self) -> int:
-        """What all its processes have in memory. A page that several share counts by its share (PSS)."""
-        return sum(_proportional_set_size(pid) for pid in self.pids())
+    def memory_bytes(self, without: tuple[str, ...] = ()) -> int:
+        """Return the proportional set size (PSS) of all processes, except those whose name starts as in `without`."""
+        return sum(_proportional_set_size(pid) for pid in self.pids() if not _comm(pid).startswith(without))
 
     def daemon_pid(self, name: str) -> int:
         """The machine's pid of the daemon `name`: of several, the one that systemd started. HostError if none runs."""
