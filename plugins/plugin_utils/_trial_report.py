@@ -18,7 +18,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._traffic.timeline impo
 # The failover phases that wait for EC2: first for a floating ENI, then for an Elastic IP and its routes.
 EC2_PHASES = ("describe", "detach", "attach", "link", "disassociate", "associate", "routes")
 OTHER_AZ_LABEL = "other zone"  # labels the clients in an AZ that the fault should not affect
-READ_LAG_HEADER = ("changed in EC2", "n", "shown after, at the longest", "oldest answer after a newer one")
+READ_LAG_HEADER = ("changed in EC2", "n", "longest time until visible", "oldest stale read after that")
 FAULTS_HEADER = ("fault", "n", "median", "worst", "EC2's part", "connections alive", "longest pause", "address seen")
 NO_CAUSE_HINT = "The cluster reports no problem. Check the journal on its nodes: journalctl --grep 'action='."
 DIAGNOSTICS_HEADING = "For the developers of evernat.aws:"
@@ -47,7 +47,7 @@ def report(runs: Sequence[Run], pair: Mapping[str, Any]) -> dict[str, Any]:
     lines += ["", DIAGNOSTICS_HEADING, *ec2_lines(pair["ec2"])]
     if pair.get("ages"):
         lines += ["", *table([READ_LAG_HEADER, *map(read_lag_row, pair["ages"])])]
-    lines += ["", "What EC2 does:", *(f"  {each['question']} {each['seen']}" for each in pair["answers"])]
+    lines += ["", "EC2 behavior:", *(f"  {each['question']} {each['seen']}" for each in pair["answers"])]
     return {
         "lines": lines,
         "record": {**pair, "faults": summaries, "harm": failures, "runs": list(runs)},
@@ -120,13 +120,13 @@ def client_failures(run: Run, elastic_ips: Sequence[str]) -> list[str]:
 def ec2_lines(measured: Mapping[str, Any]) -> list[str]:
     """Format the EC2 timings from `evernat measure`, or the reason why there are none."""
     if "runs" not in measured:
-        return [f"EC2's own times were not measured: {measured.get('why') or 'the trial ended before'}."]
+        return [f"EC2 operations were not timed: {measured.get('why') or 'the trial ended early'}."]
     runs = measured["runs"]
-    wanted, note = ("detach", "attach", "link"), "attach and link from the same answer"
+    wanted, note = ("detach", "attach", "link"), "both attach and link count from the API response"
     if "off" in runs[0]:
         wanted, note = ("off", "on", "route"), "off and on: until packets follow an Elastic IP"
     medians = ", ".join(f"{step} {statistics.median(run[step] for run in runs):.2f} s" for step in wanted)
-    return [f"EC2 itself, medians of {len(runs)}: {medians} ({note})."]
+    return [f"EC2 operations, medians of {len(runs)}: {medians} ({note})."]
 
 
 def read_lag_row(age: Mapping[str, Any]) -> tuple[str, ...]:

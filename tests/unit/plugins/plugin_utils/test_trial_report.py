@@ -45,7 +45,7 @@ def test_a_sound_pair_has_a_row_for_each_fault() -> None:
     assert " ".join(moves.split()) == "planned move 1 3.0 s 3.0 s 5.1 s 21 of 21 7.1 s 198.51.100.7"
     assert " ".join(crashes.split()) == "crash 3 6.2 s 9.0 s 5.1 s 63 of 63 7.1 s 198.51.100.7"
     assert developers == "For the developers of evernat.aws:"
-    assert ec2.startswith("EC2 itself, medians of 3: detach 2.50 s, attach 2.00 s, link 2.50 s (")
+    assert ec2.startswith("EC2 operations, medians of 3: detach 2.50 s, attach 2.00 s, link 2.50 s (")
     assert answer == "  Why? so"
     assert result["harm"] == []
     assert result["record"]["faults"]["crash"]["worst_ms"] == 9000
@@ -58,7 +58,7 @@ def test_the_ages_of_ec2s_answers_are_a_table_with_the_longest_of_each() -> None
     lost = {**age, "not_shown": 2, "longest_until_shown_s": 0.42, "longest_old_after_new_s": 1.26}
     result = report([a_run()], {**PAIR, "ages": [told, lost]})
     head, first, second = (" ".join(line.split()) for line in result["lines"][6:9])
-    assert head == "changed in EC2 n shown after, at the longest oldest answer after a newer one"
+    assert head == "changed in EC2 n longest time until visible oldest stale read after that"
     assert first == "a changed route 5 0.4 s none"
     assert second == "a changed route 5 2 not within 30 s 1.3 s"
     assert result["record"]["ages"] == [told, lost]
@@ -85,7 +85,7 @@ def test_harm_is_named_with_what_to_do() -> None:
 def test_an_outage_without_an_end_and_a_strange_address_are_harm() -> None:
     endless = report([a_run(outage=None)], {**PAIR, "ec2": {"why": "no root"}})
     assert "no end" in endless["lines"][1]
-    assert "EC2's own times were not measured: no root." in endless["lines"]
+    assert "EC2 operations were not timed: no root." in endless["lines"]
     assert endless["harm"] == ["crash of nat-a: the client's packets were not answered any more."]
     assert report([a_run(addresses=[])], PAIR)["harm"] == endless["harm"]
     assert report([a_run(addresses=[])], PAIR)["lines"][1].endswith(" none")
@@ -102,7 +102,7 @@ def test_in_two_zones_the_other_clients_have_a_row_and_each_an_address_of_their_
     times = [{"call": 0.1, "off": 1.1, "on": 1.2, "route": 0.1}]
     result = report([own, others], {**PAIR, "ec2": {"runs": times}})
     assert [line.split("  ")[0] for line in result["lines"][1:3]] == ["crash", "crash, other zone"]
-    assert "EC2 itself, medians of 1: off 1.10 s, on 1.20 s, route 0.10 s (" in result["lines"][5]
+    assert "EC2 operations, medians of 1: off 1.10 s, on 1.20 s, route 0.10 s (" in result["lines"][5]
     assert result["harm"] == []
     assert ">other zone<" in result["picture"]
     assert "in 1 faults" in result["picture"]
