@@ -152,7 +152,7 @@ class Follower:
         """Treat the local kernel as authoritative. After a conntrackd restart, resend what the peer has missed."""
         self._served_since = self._requested = self._previous = None
         self._was_loading = False
-        self._publish(True, "it is here")
+        self._publish(True, "this node is active")
         is_due = self._must_resend or self._now() >= self._resend_again_at
         if is_due and self._last_daemon is not None:
             with contextlib.suppress(ReplicaError):  # retried in the next step: the peer does not notice a short outage
