@@ -144,7 +144,14 @@ def _find_remedy(trouble: Trouble, snapshot: Snapshot) -> None:
         ports = "{port} {ports}".format(**names)
         trouble.remedy = f"allow UDP {ports} (router_sync_port) from the other node in {chains} of the local firewall"
     elif trouble.kind == "broken" and snapshot.cluster and snapshot.cluster.is_maintained:
-        trouble.remedy = f"{KINDS['maintenance'][1]}: Pacemaker repairs nothing until then"
+        trouble.remedy = f"{_maintenance_remedy(snapshot.cluster)}: Pacemaker repairs nothing until then"
+
+
+def _maintenance_remedy(pair: Cluster) -> str:
+    if not pair.is_unmanaged:
+        return KINDS["maintenance"][1]
+    command = f"crm_resource --resource {pair.service.resource} --meta --delete-parameter is-managed"
+    return f"once the work is done, run {command}"
 
 
 def is_ready(snapshot: Snapshot, name: str) -> bool:
@@ -211,7 +218,8 @@ def _cluster_troubles(pair: Cluster, snapshot: Snapshot) -> Iterator[Trouble]:
         else:
             yield Trouble("no-quorum", "", "this node booted alone, and waits for the other one, which may be active")
     if pair.is_maintained:
-        yield Trouble("maintenance", "", "Pacemaker is in maintenance mode", harm="the standby would not take over")
+        message = f"Pacemaker does not manage {what}" if pair.is_unmanaged else "Pacemaker is in maintenance mode"
+        yield Trouble("maintenance", "", message, _maintenance_remedy(pair), harm="the standby would not take over")
     for name, constraint in pair.banned.items():
         if constraint.startswith(BAN_ID_PREFIX):
             yield Trouble("by-hand", name, f"{name} is banned from {what}, by crm_resource")

@@ -108,6 +108,7 @@ class Cluster:
         self.since: float | None = None
         self.is_quorate = False
         self.is_maintained = False
+        self.is_unmanaged = False  # is_maintained, but only because the resource has is-managed=false
         self.is_disabled = False
         self.fencing: list[str] = []
         self.idle_fences: list[str] = []
@@ -273,7 +274,9 @@ def _read_resources(cluster: Cluster, status: Element) -> None:
         if name == cluster.service.resource:
             cluster.is_disabled = resource.get("target_role") == "Stopped"
             is_blocked = any(host.failed_stop for host in cluster.hosts.values())  # also shown as unmanaged
-            cluster.is_maintained |= _is(resource, "maintenance") or not (_is(resource, "managed") or is_blocked)
+            cluster.is_maintained |= _is(resource, "maintenance")
+            if not (cluster.is_maintained or _is(resource, "managed") or is_blocked):
+                cluster.is_maintained = cluster.is_unmanaged = True
             cluster.is_shared = len(resource.findall("node")) > 1 or resource.get("role") == "Migrating"
             if serving and resource.get("pending") in (None, "Monitoring"):
                 cluster.holder = serving[0].name

@@ -45,6 +45,12 @@ def test_a_failed_stop_is_not_maintenance_mode(is_forwarding: bool) -> None:
     assert all("could not stop the floating ENI on nat-b: no link" in each.text for each in found)
 
 
+def test_an_unmanaged_resource_has_its_own_fix() -> None:
+    (problem,) = troubles.find(seen(monitor=MONITOR.replace('managed="true"', 'managed="false"', 1)))
+    assert (problem.kind, problem.message) == ("maintenance", "Pacemaker does not manage the floating ENI")
+    assert problem.remedy.endswith("crm_resource --resource eni --meta --delete-parameter is-managed")
+
+
 @pytest.mark.parametrize(("blocks", "inodes", "is_full"), [(0, 9, True), (9000, 0, True), (9000, 9, False)])
 def test_a_full_run_directory_is_named(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, blocks: int, inodes: int, is_full: bool

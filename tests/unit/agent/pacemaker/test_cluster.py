@@ -98,6 +98,7 @@ FAILED = eni('role="Started" failed="true"')
         (OPTIONS.format('no-quorum-policy="stop"'), "is_quorate", False),
         (OPTIONS.format('maintenance-mode="true"') + eni(), "is_maintained", True),
         (eni('managed="false"'), "is_maintained", True),
+        (OPTIONS.format('maintenance-mode="true"') + eni('managed="false"'), "is_unmanaged", False),
         (eni('role="Migrating"'), "is_shared", True),
         (eni('role="Migrating"'), "holder", "nat-a"),
         ('<bans><ban resource="eni" id="eni-planned-move" node="nat-a"/></bans>', "banned", {}),
