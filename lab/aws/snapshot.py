@@ -315,6 +315,8 @@ def _route(route: Any) -> RouteRecord:
         kind, target = "gateway", route.gateway.id
     elif route.nat_gateway:
         kind, target = "nat-gateway", route.nat_gateway.id
+    elif route.egress_only_igw:  # the lab's internet has no IPv6
+        kind, target = "none", route.egress_only_igw.id
     else:
         kind, target = "none", ""
     return RouteRecord(route_cidr(route), kind, target, route.state)

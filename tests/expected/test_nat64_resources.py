@@ -77,6 +77,7 @@ def account(ipv4_account: Nat64Account) -> Nat64Account:
 )
 def test_enabling_and_disabling_restores_a_cluster(account: Nat64Account, topology: str, clients: list[str]) -> None:
     tables, before = account.start(topology), account.state()
+    assert account.routes("::/0")[account.table].startswith("eigw-")
     account.set(nat64=True)
     problems = account.problems()
     assert all(text in problems for text in ("no IPv6 address", f"not route {PREFIX}", "security group"))
