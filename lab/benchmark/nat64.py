@@ -110,7 +110,7 @@ def evaluate(samples: Sequence[Sample], memory: Mapping[str, float]) -> dict[str
     ]
     for each in medians.values():
         name = f"{each.path}, {each.direction}"
-        ratio = each.per_cpu_second / medians[PLAIN, each.direction].per_cpu_second
+        ratio = median(_ratios(samples, each.path, each.direction))
         cost = f"{each.per_cpu_second:.2f} ({ratio:.2f} of plain), TAYGA alone {each.per_tayga_second:.2f}"
         rows.append((name, f"{each.per_second:.2f} Gbit/s; Gbit per CPU second: {cost}"))
         if ratio < MIN_RATIO:
@@ -122,6 +122,12 @@ def evaluate(samples: Sequence[Sample], memory: Mapping[str, float]) -> dict[str
         "memory_mib": memory,
         "failures": failures,
     }
+
+
+def _ratios(samples: Sequence[Sample], path: str, direction: str) -> list[float]:
+    """Return a path's efficiency relative to plain TAYGA in each round, because the machine's speed varies."""
+    own, plain = ([each.per_cpu_second for each in samples if each[:2] == (name, direction)] for name in (path, PLAIN))
+    return [value / reference for value, reference in zip(own, plain)]
 
 
 class Translator:
