@@ -4,8 +4,12 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 from cluster import RELEASED_WITH_ZONES, Clients, cluster_on_lab, dead_connections
+
+from lab.vpc.fabric import OPERATOR_ADDRESS
 
 pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
 
@@ -14,6 +18,7 @@ pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
 def cluster(installed, tmp_path_factory):
     with cluster_on_lab("tfeip", tmp_path_factory.mktemp("module")) as cluster:
         cluster.set(zones={"a": cluster.zone(0)}, failover="elastic_ip")
+        cluster.set(key_name=cluster.lab.account.key_name, ssh_cidrs=[OPERATOR_ADDRESS])
         cluster.use_module(RELEASED_WITH_ZONES)
         cluster.tofu.apply()
         yield cluster
@@ -72,6 +77,18 @@ def test_connections_survive_the_loss_and_replacement_of_the_active_instance(clu
     replacement = cluster.lab.hosts[cluster.instances()["nat-a"]]
     assert "ens6: leased" not in replacement.journal(), "with the address of its ENI, it appears active to its peer"
     assert "cloudformation" not in {call.service for call in cluster.lab.aws.calls.since(mark)}
+
+
+def test_an_instance_that_a_trial_stops_and_starts_returns_to_service(cluster):
+    """Auto Scaling runs the launch hook again when an instance leaves the Standby state."""
+    before, inventory = cluster.instances(), cluster.lab.state / "nat.yml"
+    cluster.install()
+    inventory.write_text(cluster.tofu.outputs()["inventory"])
+    trial = {"trial_confirm": False, "trial_runs": 1, "trial_faults": ["stop"], "trial_folder": str(cluster.lab.state)}
+    cluster.lab.operator.playbook("evernat.aws.trial", "-i", str(inventory), "-e", json.dumps(trial))
+    cluster.wait_in_service()
+    assert cluster.instances() == before
+    assert cluster.tofu.changes() == ""
 
 
 def test_destroy_leaves_nothing(cluster):
