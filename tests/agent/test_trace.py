@@ -155,13 +155,13 @@ def test_it_names_who_is_in_the_way(host: Host, cut: str, mend: str, told: str) 
         host.shell(mend)
 
 
-def test_a_cut_of_half_of_the_ports_is_told(host: Host) -> None:
-    """As by a network ACL. Ports are chosen at random, so nearly all connections of one look in thirty pass."""
-    seen = "of 8 simulated client connections got no reply", "but get no replies"
-    cut, mend = chain("input", "tcp sport & 1 == 1 drop")
-    host.shell(cut, host.vpc)
+def test_the_loss_of_some_connections_is_reported(host: Host) -> None:
+    """Like a network ACL, the VPC allows only some ports: the first four that it sees, since they are random."""
+    cut, mend = chain("input", policy="drop")
+    ports = "add set inet other ports { type inet_service; flags dynamic; size 4; }"
+    host.shell(f"{cut}; nft '{ports}; add rule inet other input add @ports {{ tcp sport }} accept'", host.vpc)
     try:
-        assert any(text in host.trace() for _look in range(5) for text in seen)
+        assert "of 8 simulated client connections got no reply" in host.trace()
     finally:
         host.shell(mend, host.vpc)
 
