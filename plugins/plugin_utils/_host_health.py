@@ -59,8 +59,9 @@ def evaluate(questions: Mapping[str, Any], answers: Mapping[str, CommandResult],
     verdict, pair = Verdict(), parse_status(answers.get("status", {}))
     for trouble in fatal_troubles(pair):
         if trouble["host"] not in others or trouble["kind"] == HOST_LOST_KIND:
-            verdict.findings.append(_with_fix(trouble))
-    verdict.unverified += [_with_fix(each) for each in pair.get("troubles") or () if each["kind"] in WARNING_KINDS]
+            verdict.findings.append(_with_fix(trouble, questions["host"]))
+    warnings = [each for each in pair.get("troubles") or () if each["kind"] in WARNING_KINDS]
+    verdict.unverified += [_with_fix(each, questions["host"]) for each in warnings]
     results = [*_status(questions, answers, pair), *_agents(questions, answers), *_others(questions, answers, pair)]
     for has_passed, success, trouble in results:
         (verdict.passed if has_passed else verdict.findings).append(success if has_passed else trouble)
@@ -68,8 +69,10 @@ def evaluate(questions: Mapping[str, Any], answers: Mapping[str, CommandResult],
     return verdict
 
 
-def _with_fix(trouble: Mapping[str, Any]) -> str:
-    return f"{trouble['text'].removesuffix('.')}. Fix: {trouble['remedy']}."
+def _with_fix(trouble: Mapping[str, Any], node: str) -> str:
+    """Format a problem without a leading `node`, because the action starts each message with the node's name."""
+    text = trouble["text"].removeprefix(f"{node}: ").removesuffix(".")
+    return f"{text}. Fix: {trouble['remedy']}."
 
 
 CheckResults = Iterator[tuple[bool, str, str]]  # whether the check passed, its success message, its failure message

@@ -276,3 +276,8 @@ def test_a_blocked_nat64_probe_fails_the_verification() -> None:
     traced = [{"passes": True, "nat64": {"passes": False, "text": "NAT64 replies are lost", "remedy": "repair it"}}]
     verdict = judged(clients={"rc": 2, "stdout": json.dumps(traced), "stderr": ""})
     assert verdict.findings == ["NAT64 replies are lost. Fix: repair it."]
+
+
+def test_a_finding_does_not_repeat_the_node_name_that_the_action_adds() -> None:
+    problem = trouble("drift", "nat-a", text="nat-a: a route is missing")
+    assert judged(status=status(problem)).findings == ["a route is missing. Fix: mend drift."]
