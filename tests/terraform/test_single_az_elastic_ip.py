@@ -50,22 +50,6 @@ def test_an_upgrade_that_is_killed_and_repeated_replaces_nothing_and_loses_no_pa
     cluster.wait_until("the instances have deleted the abandoned stack", lambda: abandoned not in aws.stacks())
 
 
-def test_a_new_cidr_block_of_the_vpc_gets_nat_without_apply(cluster, clients):
-    lab, zone = cluster.lab, cluster.lab.account.zones[0]
-    lab.ec2.associate_vpc_cidr_block(VpcId=lab.account.vpc_id, CidrBlock="100.64.0.0/16")
-    subnet = lab.ec2.create_subnet(VpcId=lab.account.vpc_id, CidrBlock="100.64.1.0/24", AvailabilityZone=zone.name)
-    lab.ec2.associate_route_table(SubnetId=subnet["Subnet"]["SubnetId"], RouteTableId=zone.private_route_table_id)
-    lab.fabric.add_client(subnet["Subnet"]["SubnetId"], "100.64.1.10", "pod")
-    cluster.wait_until(
-        "the instances serve the block",
-        lambda: all("100.64.0.0/16" in cluster.run(each, "cat", "/etc/evernat/inventory.json") for each in lab.pair()),
-    )
-    clients.add("pod")
-    records = clients.stop()
-    assert records["pod"].egress_addresses() == cluster.tofu.outputs()["nat_public_ips"]
-    assert (dead_connections(records), records["client"].outages) == ({}, ())
-
-
 def test_connections_survive_the_loss_and_replacement_of_the_active_instance(cluster, clients):
     lost, mark = cluster.instances()["nat-a"], cluster.lab.aws.calls.mark()
     cluster.lab.power_cut(lost)
@@ -89,6 +73,36 @@ def test_an_instance_that_a_trial_stops_and_starts_returns_to_service(cluster):
     cluster.wait_in_service()
     assert cluster.instances() == before
     assert cluster.tofu.changes() == ""
+
+
+def test_a_new_cidr_block_of_the_vpc_gets_nat_without_apply(cluster, clients):
+    lab, zone = cluster.lab, cluster.lab.account.zones[0]
+    lab.ec2.associate_vpc_cidr_block(VpcId=lab.account.vpc_id, CidrBlock="100.64.0.0/16")
+    subnet = lab.ec2.create_subnet(VpcId=lab.account.vpc_id, CidrBlock="100.64.1.0/24", AvailabilityZone=zone.name)
+    lab.ec2.associate_route_table(SubnetId=subnet["Subnet"]["SubnetId"], RouteTableId=zone.private_route_table_id)
+    lab.fabric.add_client(subnet["Subnet"]["SubnetId"], "100.64.1.10", "pod")
+    cluster.wait_until(
+        "the instances serve the block",
+        lambda: all("100.64.0.0/16" in cluster.run(each, "cat", "/etc/evernat/inventory.json") for each in lab.pair()),
+    )
+    clients.add("pod")
+    records = clients.stop()
+    assert records["pod"].egress_addresses() == cluster.tofu.outputs()["nat_public_ips"]
+    assert (dead_connections(records), records["client"].outages) == ({}, ())
+
+
+def test_apply_admits_the_new_block_to_the_security_group_and_loses_no_packet(cluster, clients):
+    def is_reported():
+        troubles = [trouble for node in cluster.instances() for trouble in cluster.status(node)["troubles"]]
+        return any("100.64.0.0/16" in trouble["text"] for trouble in troubles)
+
+    before = cluster.identity()
+    cluster.wait_until("the drift check reports the block", is_reported)
+    cluster.apply()
+    cluster.wait_until("the warning has cleared", lambda: not is_reported())
+    [record] = clients.stop().values()
+    assert cluster.identity() == before
+    assert (record.died(), record.outages) == ([], ())
 
 
 def test_destroy_leaves_nothing(cluster):
