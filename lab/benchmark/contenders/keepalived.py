@@ -141,7 +141,7 @@ class Keepalived(Contender):
 
     def _start(self, first: Host) -> None:
         """The one that shall have the interface first; the other finds a master."""
-        run(first, "systemctl start keepalived")
+        run(first, "systemctl start keepalived || { journalctl -u keepalived -n 15 --no-pager >&2; false; }")
         wait_until(
             f"{first.key} is master and serves",
             lambda: self._serves(first),

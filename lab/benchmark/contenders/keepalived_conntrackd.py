@@ -66,9 +66,9 @@ SCRIPT = """\
 #!/bin/sh
 metadata=http://169.254.169.254/latest
 token=$(curl -sX PUT -H 'X-aws-ec2-metadata-token-ttl-seconds: 300' $metadata/api/token)
-set -- $(curl -sH "X-aws-ec2-metadata-token: $token" $metadata/meta-data/iam/security-credentials/peer |
-  jq -r '.AccessKeyId, .SecretAccessKey, .Token')
-user=$1:$2 session=$3
+credentials=$(curl -sH "X-aws-ec2-metadata-token: $token" $metadata/meta-data/iam/security-credentials/peer)
+field() {{ echo "$credentials" | grep -o '"'$1'" *: *"[^"]*' | cut -d '"' -f 4; }}
+user=$(field AccessKeyId):$(field SecretAccessKey) session=$(field Token)
 ec2() {{
   curl -sS --fail-with-body --retry 3 --aws-sigv4 aws:amz:{region}:ec2 -u "$user" -H "X-Amz-Security-Token: $session" \\
     -d "Version=2016-11-15&NetworkInterfaceId={interface}&Action=$1" https://ec2.{region}.amazonaws.com/ 2>&1 | logger
@@ -83,7 +83,7 @@ BACKUP = "/etc/keepalived/become-backup"
 
 class KeepalivedConntrackd(KeepalivedRoute):
     title = "keepalived + conntrackd, Elastic IP and route"
-    vrrp_options = ("version 3", "advert_int 0.42", f"notify_backup {BACKUP}")
+    vrrp_options = ("version 3", "no_virtual_ipaddress", "advert_int 0.42", f"notify_backup {BACKUP}")
 
     def _make_hosts(self) -> None:
         lab = self.lab
@@ -97,7 +97,7 @@ class KeepalivedConntrackd(KeepalivedRoute):
         )
         instances.route_through(first)
         for host in self._hosts:
-            install(host, "iptables", "keepalived", "conntrackd", "curl", "jq")
+            install(host, "iptables", "keepalived", "conntrackd", "curl")
             at_boot(host, "nat", PREPARE)
             own, peer = (address_of(lab, key) for key in (host.key, lab.peer(host.key)))
             write(host, "/etc/conntrackd/conntrackd.conf", CONNTRACKD.format(own=own, peer=peer, link=link_name(0)))
