@@ -24,6 +24,13 @@
     __load_is_site: "{{ provision_name is defined or groups.evernat_pairs | default([]) | length > 0 or __provision_is_node is defined }}"
     __load_is_configure: "{{ cluster_nodes is defined and not __load_is_site }}"
   tasks:
+    # This needs no connection, so the `provision` role is also skipped if a node is unreachable.
+    - name: Group the nodes that site did not create
+      ansible.builtin.group_by:
+        key: evernat_preexisting
+      changed_when: false
+      when: __load_is_terraform or __load_is_configure
+
     - name: Read the node's settings
       evernat.aws.nat_host_settings:
       register: __load_settings
@@ -31,7 +38,7 @@
 
     # add_host runs only once per play, so it loops over the nodes whose settings were read.
     - name: Add the settings to the inventory
-      ansible.builtin.add_host: "{{ hostvars[item].__load_settings.variables | combine({'name': item, 'groups': ['evernat_preexisting']}) }}"
+      ansible.builtin.add_host: "{{ hostvars[item].__load_settings.variables | combine({'name': item}) }}"
       loop: "{{ ansible_play_hosts }}"
       changed_when: false
       when: hostvars[item].__load_settings.variables is defined

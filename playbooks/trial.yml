@@ -25,6 +25,17 @@
     ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
+    # After a failed task, any_errors_fatal ends the playbook. After an unreachable node, it ends only that play.
+    # The results are from load_settings.yml and verify.yml.
+    - name: Check that the nodes were reachable
+      ansible.builtin.fail:
+        msg: The trial has not started, because SSH could not reach {{ item }}. Fix the error above, and run the trial again.
+      loop: "{{ groups.evernat_hosts | default([]) }}"
+      when: >-
+        hostvars[item].__load_settings.unreachable is defined
+        or hostvars[item].__cluster_status.unreachable is defined
+        or hostvars[item].evernat_revision.unreachable is defined
+
     # Only Terraform sets evernat_owner, the cluster's unique ID.
     - name: Select the Terraform cluster
       ansible.builtin.set_fact:
