@@ -41,7 +41,11 @@ ACTIONS = ["ec2:DescribeNetworkInterfaces", "ec2:DetachNetworkInterface", "ec2:A
 PACKAGES = ("keepalived", "awscli", "curl")
 MASTER_LIMIT = 60.0  # seconds
 NOTIFY = "/etc/keepalived/take-interface"
-STATES = "journalctl --no-pager -o cat _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID keepalived) | tail -n 2"
+# The unit's log also has the output of the notify scripts.
+LAST_STATE = (
+    "journalctl --no-pager -o cat _SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID keepalived)"
+    " | grep 'Entering .* STATE' | tail -n 1"
+)
 ROUTE = f"ip route show table {TABLE}"
 
 CONFIGURATION = """\
@@ -155,7 +159,7 @@ class Keepalived(Contender):
     def _serves(self, host: Host) -> bool:
         """Its script is through: the route is the last thing that it makes."""
         here = self.lab.is_attached_to(host.key)
-        return here and "MASTER STATE" in run(host, STATES) and LINK in run(host, ROUTE)
+        return here and "MASTER STATE" in run(host, LAST_STATE) and LINK in run(host, ROUTE)
 
 
 class KeepalivedRoute(Keepalived):
@@ -197,4 +201,4 @@ class KeepalivedRoute(Keepalived):
         routes = snapshot.route_tables[self.lab.account.private_route_table_id].routes
         leads_here = any(route.cidr == DEFAULT_ROUTE and route.target_id == interface for route in routes)
         has_address = interface in snapshot.associations.get(self._elastic_ip, ())
-        return leads_here and has_address and "MASTER STATE" in run(host, STATES)
+        return leads_here and has_address and "MASTER STATE" in run(host, LAST_STATE)

@@ -70,7 +70,8 @@ credentials=$(curl -sH "X-aws-ec2-metadata-token: $token" $metadata/meta-data/ia
 field() {{ echo "$credentials" | grep -o '"'$1'" *: *"[^"]*' | cut -d '"' -f 4; }}
 user=$(field AccessKeyId):$(field SecretAccessKey) session=$(field Token)
 ec2() {{
-  curl -sS --fail-with-body --retry 3 --aws-sigv4 aws:amz:{region}:ec2 -u "$user" -H "X-Amz-Security-Token: $session" \\
+  printf 'user = "%s"\\nheader = "X-Amz-Security-Token: %s"\\n' "$user" "$session" |
+    curl -sS --config - --fail-with-body --retry 3 --aws-sigv4 aws:amz:{region}:ec2 \\
     -d "Version=2016-11-15&NetworkInterfaceId={interface}&Action=$1" https://ec2.{region}.amazonaws.com/ 2>&1 | logger
 }}
 ec2 'AssignPrivateIpAddresses&PrivateIpAddress.1={address}&AllowReassignment=true' &
