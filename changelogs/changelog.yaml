@@ -286,6 +286,9 @@ releases:
       - The drift check reads the exclusions from VPC Block Public Access with a page
         size, which EC2 requires.
       - The node that has the Elastic IP restarts NAT without EC2.
+      - The playbook ``trial`` no longer injects faults if its verification could
+        not reach a node. With a Terraform inventory, the other playbooks report only
+        the SSH error.
       - '``evernat status`` reports a failed stop and a full ``/run`` as such.'
       - '``teardown`` no longer reports success when AWS has kept an Elastic IP. After
         an error, it lists the remaining steps.'
@@ -351,4 +354,5 @@ releases:
     - egress.yml
     - migrations.yml
     - nat64.yml
+    - unreachable.yml
     release_date: '2026-12-29'
