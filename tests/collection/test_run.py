@@ -64,7 +64,7 @@ def test_a_release_run_resumes_with_the_suites_that_have_not_passed(tmp_path: Pa
         return ended.returncode, re.findall(r"^== (\S+)$", ended.stdout, re.MULTILINE), " ".join(summary).split()
 
     assert resume() == (1, [], [])
-    suites = " ".join(re.findall(r"^(?:CI|RELEASE)=\((.*)\)", (ROOT / "tests/run").read_text(), re.MULTILINE)).split()
+    suites = " ".join(re.findall(r"^(?:CI|RELEASE)=\(([^)]*)", (ROOT / "tests/run").read_text(), re.MULTILINE)).split()
     passed = "".join(f"{suite}\tpassed\tearlier\t1\n" for suite in suites if suite != "python")
     record.write_text(f"python\tpassed\tanother-run\t1\n#\n{passed}")
     commit = run("git", "describe", "--always", "--dirty", "--exclude=*").stdout.strip()
