@@ -20,10 +20,11 @@ import pytest
 from names import lab_name
 
 from lab.aws.snapshot import InterfaceRecord
+from lab.cluster import wait_for
 from lab.hosts import image
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.operator import PlaybookRun
-from lab.pair import Pair
+from lab.pair import RESTORE_LIMIT, Pair
 from lab.vpc.traffic import Traffic, TrafficSettings
 
 SECOND_CIDR, SECOND_CLIENT = "10.0.3.0/24", "10.0.3.10"
@@ -54,6 +55,16 @@ class Pairs:
     def hosts(self, name: str) -> set[str]:
         instances = self.lab.aws.snapshot().instances
         return {each for each in self.lab.pair() if instances[each].tags["Name"].startswith(f"{name}-")}
+
+    def wait_healthy(self) -> None:
+        """Wait until `evernat status` exits with 0 on the nodes of both clusters."""
+        reports = {}
+
+        def is_healthy() -> bool:
+            reports.update({node: self.lab.hosts[node].run(["evernat", "status"]) for node in self.lab.pair()})
+            return not any(report.returncode for report in reports.values())
+
+        wait_for("all nodes are healthy", is_healthy, RESTORE_LIMIT, lambda: str(reports))
 
 
 def second_network(lab: Lab) -> str:
@@ -145,6 +156,7 @@ def test_both_lose_a_host_at_once_and_neither_touches_the_others(pairs: Pairs) -
 def test_both_are_tried_at_once(pairs: Pairs) -> None:
     """Their hosts have private addresses alone, and several Elastic IPs."""
     pairs.lab.heal()
+    pairs.wait_healthy()
     folder = pairs.lab.state
     quick = ("-e", "trial_confirm=false", "-e", "trial_runs=1", "-e", "trial_faults=planned_move,stop")
     pairs.play("trial", *quick, "-e", f"trial_folder={folder}")
