@@ -111,6 +111,21 @@ class Cluster(PairUnderTest):
         assert self.tofu.changes() == ""
         return output
 
+    def playbook(self, name, *arguments, **options):
+        """Run a playbook of the installed collection with the module's output `inventory`."""
+        inventory = self.lab.state / "nat.yml"
+        inventory.write_text(self.tofu.outputs()["inventory"])
+        return self.lab.operator.playbook(f"evernat.aws.{name}", "-i", str(inventory), *arguments, **options)
+
+    def run_stop_trial(self):
+        """Have the playbook `trial` stop and start an instance, and check that the cluster is as before."""
+        before, folder = self.instances(), str(self.lab.state)
+        trial = {"trial_confirm": False, "trial_runs": 1, "trial_faults": ["stop"], "trial_folder": folder}
+        self.playbook("trial", "-e", json.dumps(trial))
+        self.wait_in_service()
+        assert self.instances() == before
+        assert self.tofu.changes() == ""
+
     def use_module(self, commit=None):
         """Put a released version of the module in place, or by default this checkout's."""
         root = self.tofu.folder.parent

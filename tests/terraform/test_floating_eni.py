@@ -82,24 +82,15 @@ def test_new_launch_inputs_replace_the_standby_first_with_one_switchover(cluster
 
 def test_the_playbooks_work_from_the_output(cluster, clients):
     cluster.install()
-    inventory = cluster.lab.state / "nat.yml"
-    inventory.write_text(cluster.tofu.outputs()["inventory"])
-
-    def playbook(name, *arguments, **options):
-        return cluster.lab.operator.playbook(f"evernat.aws.{name}", "-i", str(inventory), *arguments, **options)
-
-    assert playbook("verify").changed == 0
+    assert cluster.playbook("verify").changed == 0
     standby = cluster.standby
-    playbook("switchover")
+    cluster.playbook("switchover")
     assert cluster.holder == standby
     boots = {cluster.boot_id(instance) for instance in cluster.lab.pair()}
-    playbook("upgrade", "-e", "cluster_boot=always")
+    cluster.playbook("upgrade", "-e", "cluster_boot=always")
     assert boots.isdisjoint(cluster.boot_id(instance) for instance in cluster.lab.pair())
     assert dead_connections(clients.stop()) == {}
-    trial = {"trial_confirm": False, "trial_runs": 1, "trial_faults": ["stop"], "trial_folder": str(cluster.lab.state)}
-    playbook("trial", "-e", json.dumps(trial))
-    cluster.wait_in_service()
-    assert cluster.tofu.changes() == ""
+    cluster.run_stop_trial()
 
 
 def test_one_instance_restores_the_nat_when_both_are_gone(cluster):

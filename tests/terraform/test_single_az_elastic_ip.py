@@ -4,8 +4,6 @@
 
 from __future__ import annotations
 
-import json
-
 import pytest
 from cluster import RELEASED_WITH_ZONES, Clients, cluster_on_lab, dead_connections
 
@@ -50,31 +48,6 @@ def test_an_upgrade_that_is_killed_and_repeated_replaces_nothing_and_loses_no_pa
     cluster.wait_until("the instances have deleted the abandoned stack", lambda: abandoned not in aws.stacks())
 
 
-def test_connections_survive_the_loss_and_replacement_of_the_active_instance(cluster, clients):
-    lost, mark = cluster.instances()["nat-a"], cluster.lab.aws.calls.mark()
-    cluster.lab.power_cut(lost)
-    clients.wait_flowing()
-    cluster.lab.ec2.terminate_instances(InstanceIds=[lost])
-    cluster.wait_in_service(without=[lost])
-    [record] = clients.stop().values()
-    assert (record.died(), len(record.outages)) == ([], 1), record.outages
-    replacement = cluster.lab.hosts[cluster.instances()["nat-a"]]
-    assert "ens6: leased" not in replacement.journal(), "with the address of its ENI, it appears active to its peer"
-    assert "cloudformation" not in {call.service for call in cluster.lab.aws.calls.since(mark)}
-
-
-def test_an_instance_that_a_trial_stops_and_starts_returns_to_service(cluster):
-    """Auto Scaling runs the launch hook again when an instance leaves the Standby state."""
-    before, inventory = cluster.instances(), cluster.lab.state / "nat.yml"
-    cluster.install()
-    inventory.write_text(cluster.tofu.outputs()["inventory"])
-    trial = {"trial_confirm": False, "trial_runs": 1, "trial_faults": ["stop"], "trial_folder": str(cluster.lab.state)}
-    cluster.lab.operator.playbook("evernat.aws.trial", "-i", str(inventory), "-e", json.dumps(trial))
-    cluster.wait_in_service()
-    assert cluster.instances() == before
-    assert cluster.tofu.changes() == ""
-
-
 def test_a_new_cidr_block_of_the_vpc_gets_nat_without_apply(cluster, clients):
     lab, zone = cluster.lab, cluster.lab.account.zones[0]
     lab.ec2.associate_vpc_cidr_block(VpcId=lab.account.vpc_id, CidrBlock="100.64.0.0/16")
@@ -91,6 +64,19 @@ def test_a_new_cidr_block_of_the_vpc_gets_nat_without_apply(cluster, clients):
     assert (dead_connections(records), records["client"].outages) == ({}, ())
 
 
+def test_connections_survive_the_loss_and_replacement_of_the_active_instance(cluster, clients):
+    lost, mark = cluster.instances()["nat-a"], cluster.lab.aws.calls.mark()
+    cluster.lab.power_cut(lost)
+    clients.wait_flowing()
+    cluster.lab.ec2.terminate_instances(InstanceIds=[lost])
+    cluster.wait_in_service(without=[lost])
+    [record] = clients.stop().values()
+    assert (record.died(), len(record.outages)) == ([], 1), record.outages
+    replacement = cluster.lab.hosts[cluster.instances()["nat-a"]]
+    assert "ens6: leased" not in replacement.journal(), "with the address of its ENI, it appears active to its peer"
+    assert "cloudformation" not in {call.service for call in cluster.lab.aws.calls.since(mark)}
+
+
 def test_apply_admits_the_new_block_to_the_security_group_and_loses_no_packet(cluster, clients):
     def is_reported():
         troubles = [trouble for node in cluster.instances() for trouble in cluster.status(node)["troubles"]]
@@ -103,6 +89,12 @@ def test_apply_admits_the_new_block_to_the_security_group_and_loses_no_packet(cl
     [record] = clients.stop().values()
     assert cluster.identity() == before
     assert (record.died(), record.outages) == ([], ())
+
+
+def test_an_instance_that_a_trial_stops_and_starts_returns_to_service(cluster):
+    """Auto Scaling runs the launch hook again when an instance leaves the Standby state."""
+    cluster.install()
+    cluster.run_stop_trial()
 
 
 def test_destroy_leaves_nothing(cluster):
