@@ -73,6 +73,18 @@ def test_the_readme_stays_short() -> None:
     assert len((ROOT / "README.md").read_text().split()) <= 800
 
 
+def test_the_readme_and_the_timeline_repeat_the_measured_times() -> None:
+    def rows(page: Path) -> list[list[str]]:
+        found = re.findall(r"^\| ((?:Single|Multi)-AZ, .*) \|$", page.read_text(), re.M)
+        return [row.replace("no downtime", "0 s").split(" | ") for row in found]
+
+    measurements = rows(manual.DOCS / "development/measurements.md")[:3]
+    medians = {name: re.findall(r"\*\*(.*?)\*\*", " ".join(cells)) for name, *cells in measurements}
+    assert {name: cells[-2:] for name, *cells in rows(ROOT / "README.md")} == medians
+    totals = re.findall(r'"bold".*>([\d.]+ s)<', (manual.DOCS / "images/failover-timeline.svg").read_text())
+    assert sorted(totals) == sorted(failover for failover, _switchover in medians.values())
+
+
 def test_each_variable_that_is_named_exists() -> None:
     known = {name for role in NAMES for name in role_readme.options(role)}
     for page in manual.DOCS.glob("*.md"):
