@@ -111,7 +111,9 @@ def no_right_to_attach(pair: PairUnderTest) -> Iterator[None]:
 
 
 def target_role(change: str) -> str:
-    return f"crm_resource --resource eni --meta {change} target-role && crm_resource --wait --timeout 60s"
+    """Use the role's set of attributes. A new one would remain, and count as a change in the next run of `site`."""
+    command = f"crm_resource --resource eni --meta --set-name eni-meta {change} target-role"
+    return f"{command} && crm_resource --wait --timeout 60s"
 
 
 def option(change: str) -> str:
