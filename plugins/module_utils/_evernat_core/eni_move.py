@@ -288,8 +288,7 @@ class _Mover:
         if answer is not True:
             why = answer if isinstance(answer, str) else "the holder must not be detached"
             raise self._error(f"{interface.interface_id} stays with {held.instance_id}: {why}", "HolderAlive")
-        if self.detach_began is None:
-            self.detach_began = self.clock.now()
+        self._begin_detach_phase()
         action = Action(DETACH, "", held.instance_id, held.attachment_id, held.device_index, step.force)
         try:
             self._call(DETACH, lambda left: self.client.detach(step.attachment_id, step.force, left))
@@ -386,10 +385,13 @@ class _Mover:
         self._update_facts(seen_id=held.attachment_id, seen_reads=in_a_row + 1)
 
     def _begin_grace(self, attachment_id: str) -> None:
-        now = self.clock.now()
-        self._update_facts(detaching_since={attachment_id: now, **self.facts.detaching_since})
+        self._update_facts(detaching_since={attachment_id: self.clock.now(), **self.facts.detaching_since})
+        self._begin_detach_phase()
+
+    def _begin_detach_phase(self) -> None:
         if self.detach_began is None:
-            self.detach_began = now
+            self.detach_began = self.clock.now()
+            self.attach_began = None  # an earlier attach was refused, so the next one begins that phase
 
     def _update_facts(self, **changes: Any) -> None:
         self.facts = self.facts._replace(**changes)

@@ -642,6 +642,13 @@ def test_an_attach_before_the_first_read_is_told_too() -> None:
     assert events[0] == {"event": "decision", "at": 0, "step": "attach", "state": state, "device_index": 1}
 
 
+def test_a_refused_attach_before_the_detach_does_not_distort_the_phases() -> None:
+    outcome, usual = run(Model(), is_free=True), run(Model())
+    assert outcome.actions[0].action == ATTACH
+    for phase in ("detach", "attach"):
+        assert outcome.phases[phase] == pytest.approx(usual.phases[phase], abs=0.2)
+
+
 def test_the_machines_own_clock() -> None:
     clock = MonotonicClock()
     before = clock.now()
