@@ -99,7 +99,7 @@ def killed(lab: Lab, instance_id: str, times: int) -> Iterator[None]:
         host = lab.hosts[instance_id]
         while len(struck) < times and not ends.wait(0.05):
             if lab.is_attached_to(instance_id):
-                for pid, command in host.commands().items():
+                for pid, command in host.resource_actions().items():
                     if command[-2:] == ["eni", "start"] and pid not in struck and len(struck) < times:
                         with contextlib.suppress(ProcessLookupError):
                             os.kill(pid, signal.SIGKILL)

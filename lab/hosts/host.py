@@ -249,6 +249,10 @@ class Host:
         found = {pid: _command(pid) for pid in self.pids()}
         return {pid: command for pid, command in found.items() if command}
 
+    def resource_actions(self) -> dict[int, list[str]]:
+        """Return the `commands` that Pacemaker runs. A process that an agent forks has the agent's command line too."""
+        return {pid: command for pid, command in self.commands().items() if _comm(_parent(pid)) == "pacemaker-execd"}
+
     def journal(self, *options: str) -> str:
         """The output of journalctl with `options` over all boots, whether the power is on or off."""
         # The image's own journalctl reads the disk's files; the mount that shows them to it is seen by nobody else.

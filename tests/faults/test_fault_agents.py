@@ -34,7 +34,7 @@ class PretendedLab:
     def __init__(self) -> None:
         self.taps: list[Hooks] = []
         self.commands: dict[str, dict[int, list[str]]] = {A: {}, B: {}}
-        self.hosts = {host: SimpleNamespace(commands=lambda host=host: self.commands[host]) for host in (A, B)}
+        self.hosts = {host: SimpleNamespace(resource_actions=self.commands[host].copy) for host in (A, B)}
         self.attachment: str | None = A
         self.ec2 = SimpleNamespace()
 

@@ -158,7 +158,7 @@ def _at_call(scene: Scene, instance: str, action: str, strike: Callable[[], bool
 
 def _strike(scene: Scene, instance: str, task: str, blow: Callable[[int], None]) -> bool:
     """Inject the fault into the running action, if there is one."""
-    for pid in actions(scene.lab.hosts[instance].commands(), task):
+    for pid in actions(scene.lab.hosts[instance].resource_actions(), task):
         with contextlib.suppress(ProcessLookupError):  # it has just ended
             blow(pid)
             return True
