@@ -158,6 +158,7 @@ def take(is_root: bool, pings_members: bool = False) -> list[Snapshot]:
     """Return one snapshot per service, within about TIMEOUT_SECONDS. A single-AZ cluster has one service.
 
     pings_members: also fill in `unresponsive`. Periodic callers omit that, because the peers log each ping.
+    If a member fails meanwhile, the result is a new snapshot, which shows the failover.
     """
     deadline = Deadline(TIMEOUT_SECONDS)
     results = _ask_all(deadline)
@@ -171,7 +172,13 @@ def take(is_root: bool, pings_members: bool = False) -> list[Snapshot]:
     snapshots = [_take(service, results, is_root, deadline) for service in services]
     missing, machines = daemons.missing(), _read_machines()  # the same for all services
     if is_root:
-        _read_peers(snapshots, machines, deadline if pings_members else None)
+        try:
+            _read_peers(snapshots, machines, deadline if pings_members else None)
+        except peers.MemberLeft as left:
+            snapshots = take(is_root)
+            for snapshot in snapshots:
+                snapshot.unresponsive = list(left.args)  # reported only if the CIB still lists it as a member
+            return snapshots
     if replacements.uses_autoscaling():
         _read_replacements(snapshots, machines, results["cib"][1])
     old, waiting = (needs_restart.reasons() if is_root else []), restarts.waiting()

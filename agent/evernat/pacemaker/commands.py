@@ -47,6 +47,18 @@ def begin(argv: list[str], takes_input: bool = False) -> subprocess.Popen[str] |
         return None
 
 
+def wait(child: subprocess.Popen[str] | None, deadline: Deadline) -> bool:
+    """Return whether a command started by `begin` has exited by the deadline. If not, it keeps running until `end`."""
+    import subprocess
+
+    try:
+        if child is not None:
+            child.communicate(timeout=deadline.left())
+    except subprocess.TimeoutExpired:
+        return False
+    return True
+
+
 def end(child: subprocess.Popen[str] | None, deadline: Deadline, given: str | None = None) -> tuple[int, str]:
     """Send `given` to the stdin of a command started by `begin`, and return its exit code and output."""
     import subprocess
@@ -107,8 +119,13 @@ def is_alone(timeout: float) -> bool:
 
 def has_lost_a_host(timeout: float) -> bool:
     """Return True if any cluster node is outside this node's partition; False if the query fails."""
+    return bool(lost_nodes(timeout))
+
+
+def lost_nodes(timeout: float) -> set[str]:
+    """Return the names of the nodes outside this node's partition; none if the query fails."""
     done = process.run(["crm_node", "-l"], min(timeout, ATTRD_SECONDS))
-    return any(line.endswith(" lost") for line in done.stdout.splitlines())
+    return {line.split(" ")[-2] for line in done.stdout.splitlines() if line.endswith(" lost")}
 
 
 def sees_others() -> bool:

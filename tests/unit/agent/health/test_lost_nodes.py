@@ -15,7 +15,7 @@ from xml.etree import ElementTree
 import pytest
 from ansible_collections.evernat.aws.tests.unit.agent.health.test_replacements import LOST
 from ansible_collections.evernat.aws.tests.unit.agent.health.test_snapshot import Host
-from recorded import CIB
+from recorded import CIB, MONITOR
 
 from _evernat_core.api import ApiError
 from evernat.aws import session
@@ -121,3 +121,22 @@ def test_a_member_that_does_not_reply_is_reported(
     assert snapshot.take(True)[0].unresponsive == []
     found = troubles.find_all(snapshot.take(True, pings_members=True))
     assert [each.host for each in found if each.kind == "cut" and "partition" in each.text] == hosts
+
+
+@pytest.mark.parametrize(("later_state", "kind"), [(LOST, "host-lost"), (MONITOR, "cut")], ids=["current", "stale"])
+def test_a_member_that_fails_during_the_ping_is_reported_from_a_new_snapshot(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, later_state: str, kind: str
+) -> None:
+    host = Host(monkeypatch, tmp_path)
+    host.outputs["crmadmin -S nat-b"] = (commands.TIMED_OUT, "")
+    lost_nodes = iter([set(), {"nat-c"}, {"nat-b"}])
+
+    def wait(child: str, deadline: Any) -> bool:
+        host.outputs[" ".join(commands.CRM_MON_COMMAND)] = (0, later_state)
+        return False
+
+    monkeypatch.setattr(commands, "wait", wait)
+    monkeypatch.setattr(commands, "lost_nodes", lambda timeout: next(lost_nodes))
+    found = troubles.find_all(snapshot.take(True, pings_members=True))
+    assert [each.kind for each in found if each.host == "nat-b"] == [kind]
+    assert next(lost_nodes, None) is None

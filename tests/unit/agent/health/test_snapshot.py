@@ -59,7 +59,7 @@ class Host:
             patch.setattr(snapshot, name, str(folder / name))
         patch.setattr(findings, "FINDINGS_FILE", f"{folder}/{{0}}.{{1}}")
         stand_ins: dict[Any, dict[str, Any]] = {
-            commands: {"begin": self.begin, "end": lambda asked, *more: self.outputs[asked]},
+            commands: {"begin": self.begin, "wait": lambda *_: True, "end": lambda asked, *more: self.outputs[asked]},
             netconfig: {
                 "read_view": self.look,
                 "is_stopped": lambda view, config: not (view.of is config and self.serves),

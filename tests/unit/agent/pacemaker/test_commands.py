@@ -34,6 +34,21 @@ def test_whatever_is_printed_is_an_answer(code: int, output: bytes) -> None:
         assert isinstance(commands.attributes_in_cib("nat-a", Deadline(1.0)), dict if code == 0 else type(None))
 
 
+def test_waiting_for_a_command_neither_ends_it_nor_loses_its_output(tmp_path: Path) -> None:
+    marker = tmp_path / "marker"
+    child = commands.begin(["sh", "-c", 'echo one; until [ -e "$0" ]; do sleep 0.01; done; echo two', str(marker)])
+    assert not commands.wait(child, Deadline(0.1))
+    marker.touch()
+    assert commands.wait(child, Deadline(60.0))
+    assert commands.end(child, Deadline(60.0)) == (0, "one\ntwo\n")
+
+
+def test_the_lost_nodes_are_named(monkeypatch: pytest.MonkeyPatch) -> None:
+    listed = subprocess.CompletedProcess([], 0, "1 nat-a member\n2 nat-b lost\n3 nat-c lost\n")
+    monkeypatch.setattr(process, "run", lambda argv, seconds: listed)
+    assert commands.lost_nodes(1.0) == {"nat-b", "nat-c"}
+
+
 def test_a_command_that_hangs_is_ended_at_the_deadline() -> None:
     child = commands.begin(["sleep", "600"])
     assert commands.end(child, Deadline(0.0))[0] == commands.TIMED_OUT
