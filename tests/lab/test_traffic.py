@@ -7,10 +7,13 @@ from __future__ import annotations
 import asyncio
 import json
 import os
+import select
 import signal
+import socket
 import sys
 import time
 from collections.abc import Callable, Iterator
+from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -469,6 +472,26 @@ def test_the_client_ends_when_its_parent_is_gone(fabric: Fabric, tmp_path: Path)
     os.kill(child, signal.SIGKILL)
     os.waitpid(child, 0)
     wait_until("they ended with their parent", lambda: not alive(), 10, lambda: str(alive()))
+
+
+@pytest.mark.root
+def test_a_stalled_server_drops_no_probe() -> None:
+    probes = 8 * round(client.REPLY_TIMEOUT_SECONDS / TrafficSettings().udp_interval)  # of eight clients
+
+    async def count_queued() -> int:
+        loop = asyncio.get_running_loop()
+        transport, _echo = await loop.create_datagram_endpoint(server.UdpEcho, local_addr=("127.0.0.1", 0))
+        with closing(transport), transport.get_extra_info("socket").dup() as receiver:
+            with socket.socket(type=socket.SOCK_DGRAM) as sender:  # the event loop does not run meanwhile
+                for _ in range(probes):
+                    sender.sendto(bytes(8), receiver.getsockname())
+            queued = 0
+            while select.select([receiver], [], [], 0.5)[0]:
+                receiver.recv(8)
+                queued += 1
+            return queued
+
+    assert asyncio.run(count_queued()) == probes
 
 
 @pytest.mark.root

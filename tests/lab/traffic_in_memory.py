@@ -9,6 +9,7 @@ import math
 import selectors
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 SEEN = ("198.51.100.7", 4000)
 WAY = 0.001  # one-way latency in seconds
@@ -90,7 +91,7 @@ class Network(asyncio.SelectorEventLoop):
             if self.passes():
                 self.call_later(WAY, self.servers[("udp", *to)].datagram_received, data, local_addr or SEEN)
 
-        made.connection_made(SimpleNamespace(sendto=sendto))
+        made.connection_made(SimpleNamespace(sendto=sendto, get_extra_info=Mock()))
 
     async def create_connection(self, protocol: Any, address: str, port: int) -> End:
         await asyncio.sleep(2 * WAY if self.passes() else 3600)

@@ -16,6 +16,7 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import socket
 import struct
 import sys
 from typing import ClassVar, cast
@@ -27,11 +28,19 @@ BULK_INTERVAL_SECONDS = 0.02
 BULK_RATE = 20.0  # Mbit/s; low, as the NAT nodes may share this CPU
 MAX_RUN_SECONDS = 4 * 3600.0
 MAX_BUFFER_BYTES = 65536  # unsent data per client
+# The default holds about 250 probes. If this process stalls, the overflow would count as downtime of the NAT.
+UDP_BUFFER_BYTES = 4 << 20
+SO_RCVBUFFORCE = 33  # like SO_RCVBUF, but root may exceed net.core.rmem_max
 
 
 class UdpEcho(asyncio.DatagramProtocol):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.DatagramTransport, transport)
+        receiver = transport.get_extra_info("socket")
+        try:
+            receiver.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, UDP_BUFFER_BYTES)
+        except PermissionError:
+            receiver.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, UDP_BUFFER_BYTES)
 
     def datagram_received(self, data: bytes, addr: tuple[str, int]) -> None:
         self._transport.sendto(data + f"{addr[0]}:{addr[1]}".encode(), addr)
