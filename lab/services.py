@@ -66,6 +66,14 @@ class Services:
         """Which host serves each, as the first host says."""
         return {each["name"]: each["holder"] for each in self.said(self.lab.pair()[0]).get("services") or []}
 
+    def node_writes_since(self, mark: int) -> set[str]:
+        """Return the nodes' writes to AWS, except the call with which a watcher confirms its own association.
+
+        That call cannot move an Elastic IP: it does not allow reassociation, so a disassociation would precede it.
+        """
+        calls = [call for call in self.lab.aws.calls.mutating(mark) if call.host != "operator"]
+        return {call.action for call in calls if call.params.get("AllowReassociation") != "false"}
+
     def wait_settled(self) -> None:
         """End every fault, and wait until all hosts say that all is served, and that each could take over."""
         self.lab.heal()

@@ -169,9 +169,7 @@ def test_site_takes_over_a_host_per_zone_without_a_lost_packet(commit: str, zone
         mark = lab.aws.calls.mark()
         seen = services.play(lambda: pair.playbook("site"))
         assert all(each.is_unharmed() and each.connects_failed == 0 for each in seen.values()), seen
-        calls = [call for call in lab.aws.calls.mutating(mark) if call.host != "operator"]
-        # A restarted watcher may confirm its own association. Without reassociation, that call cannot move anything.
-        assert {call.action for call in calls if call.params.get("AllowReassociation") != "false"} <= {"CreateTags"}
+        assert services.node_writes_since(mark) <= {"CreateTags"}
         services.wait_settled()
         assert_whole(pair)
         for host in lab.pair():

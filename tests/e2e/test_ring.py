@@ -79,7 +79,7 @@ def test_a_cut_between_two_of_the_zones_moves_nothing_and_is_named(services: Ser
 
     mark = lab.aws.calls.mark()
     assert harmed(services.play(cut)) == {}
-    assert {call.action for call in lab.aws.calls.mutating(mark)} <= {"CreateTags"}
+    assert services.node_writes_since(mark) <= {"CreateTags"}
     assert "cut" in told[0]
     assert "cut" not in told[1]
 
