@@ -89,7 +89,7 @@ def test_zones_that_are_cut_from_each_other_move_nothing(services: Services) -> 
 
     mark = lab.aws.calls.mark()
     assert harmed(services.play(cut)) == {}
-    assert services.node_writes_since(mark) <= {"CreateTags"}
+    assert {call.action for call in lab.aws.calls.mutating(mark)} <= {"CreateTags"}
 
 
 def test_a_host_whose_programs_stand_still_goes_on_serving(services: Services) -> None:
