@@ -36,7 +36,7 @@
   become_user: root
   become_method: ansible.builtin.sudo
   gather_facts: false
-  any_errors_fatal: true  # trial, switchover and upgrade run this first, and must stop if a node is unreachable
+  any_errors_fatal: true  # a failed or unreachable node keeps switchover and upgrade off all nodes; trial.yml has its own check
   tasks:
     - name: Verify the nodes
       ansible.builtin.import_role:
