@@ -28,6 +28,9 @@ from lab.hosts.wait import wait_until
 BOOT_SCRIPT = Path(__file__).with_name("boot.sh")
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 OWN_NAMESPACES = ("--mount", "--uts", "--ipc", "--net", "--pid", "--root", "--wd")  # and the cgroup one, see run()
+# The parent of a command; 0 disables the timeout. nsenter's own fork stops for good when its child is stopped, as all
+# processes briefly are during a shutdown. The child is then never reaped, and the host's PID 1 cannot exit.
+FORK_AND_WAIT = ("timeout", "--foreground", "0")
 PRIVATE_MOUNTS = ("unshare", "--mount", "--propagation", "private")
 WITHHELD = "-sys_time,-sys_module,-sys_rawio"  # capabilities: the clock and the kernel are the machine's
 POWER_CUT_TIMEOUT = 10.0  # seconds
@@ -104,15 +107,16 @@ class Host:
 
         Raises HostError if the host is off, or with `check` if the command fails; HostTimeout after `timeout`.
         """
-        # The command enters the host's cgroup; nsenter itself stays outside, and reaps it after a power cut.
+        # The command enters the host's cgroup; its parent stays outside, and reaps it after a power cut.
         # With controllers, the host's systemd lets nobody in beside its own groups. init.scope is always there.
         # The cgroup namespace comes last: from inside it, a process outside cannot be moved in.
         enter = (
             "{ echo 0 >/sys/fs/cgroup/cgroup.procs 2>/dev/null || echo 0 >/sys/fs/cgroup/init.scope/cgroup.procs; } && "
             f'exec nsenter --target 1 --cgroup -- setpriv --bounding-set={WITHHELD} -- "$@"'
         )
+        nsenter = ["nsenter", "--target", str(self.init_pid()), *OWN_NAMESPACES, "--no-fork", "--"]
         process = subprocess.Popen(
-            ["nsenter", "--target", str(self.init_pid()), *OWN_NAMESPACES, "--", "/bin/sh", "-c", enter, "sh", *argv],
+            [*nsenter, *FORK_AND_WAIT, "/bin/sh", "-c", enter, "sh", *argv],
             stdin=subprocess.PIPE if input is not None else subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
@@ -418,13 +422,13 @@ def _proportional_set_size(pid: int) -> int:
     return sum(int(line.split()[1]) * 1024 for line in lines if line.startswith("Pss:"))
 
 
-def _end(nsenter: subprocess.Popen[str]) -> None:
-    """Kill what nsenter started, frozen or not, and let nsenter reap it; kill nsenter itself if it does not end."""
+def _end(parent: subprocess.Popen[str]) -> None:
+    """Kill a command, frozen or not, and let its parent reap it. Kill the parent too if it does not exit."""
     for process in Path("/proc").glob("[0-9]*"):
-        if _parent(int(process.name)) == nsenter.pid:
+        if _parent(int(process.name)) == parent.pid:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(int(process.name), signal.SIGKILL)
     try:
-        nsenter.wait(2)
+        parent.wait(2)
     except subprocess.TimeoutExpired:
-        nsenter.kill()
+        parent.kill()

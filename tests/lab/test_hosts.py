@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import os
+import signal
 import subprocess
 import sys
 import time
@@ -172,6 +173,15 @@ class TestBoot:
         with pytest.raises(HostTimeout, match="sleep 60 took longer"):
             pair.a.run(["sleep", "60"], timeout=0.2)
         assert pair.a.run(["pgrep", "-x", "sleep"]).stdout == ""
+
+    def test_run_reports_the_signal_that_killed_the_command(self, pair: Pair) -> None:
+        killed = pair.a.run(["sh", "-c", "kill -KILL $$"])
+        assert (killed.returncode, killed.stderr) == (-signal.SIGKILL, "")
+
+    def test_run_returns_after_the_host_has_stopped_and_resumed_the_command(self, pair: Pair) -> None:
+        """A shutdown does that to every process, and cannot finish until the command has been reaped."""
+        resume = "while sleep 0.5 && kill -CONT $$; do :; done >/dev/null 2>&1"
+        assert answer(pair.a, "sh", "-c", f"{resume} & kill -STOP $$; echo resumed") == "resumed"
 
 
 @pytest.mark.root
