@@ -17,31 +17,49 @@ TERRAFORM_INVENTORY = {
 }
 
 
-@pytest.fixture(scope="module")
-def cluster(site):
+def move_elastic_ip_to_a_node(site):
+    """Make the calls with which the resource agent starts the NAT."""
+    (eni,) = (each for each in site.hosts()[0]["NetworkInterfaces"] if each["Attachment"]["DeviceIndex"] == 1)
+    (elastic_ip,) = site.elastic_ips()
+    target = {"NetworkInterfaceId": eni["NetworkInterfaceId"]}
+    site.ec2.associate_address(AllocationId=elastic_ip["AllocationId"], **target)
+    site.ec2.create_route(RouteTableId=site.account.private_route_table_id, DestinationCidrBlock="0.0.0.0/0", **target)
+
+
+@pytest.fixture(scope="module", params=["elastic_ip", "eni", "terraform"])
+def variables(request, site):
+    """Provision a cluster, and return the variables of its failover method. A Terraform cluster has none."""
+    site.fill()
+    if request.param == "terraform":
+        return None
+    if request.param == "elastic_ip":
+        variables = {"provision_failover": "elastic_ip", "provision_eni_ip": None}
+        site.provision(**variables)
+        move_elastic_ip_to_a_node(site)
+        return variables
     site.provision()
     interface, node = site.eni()["NetworkInterfaceId"], site.hosts()[0]["InstanceId"]
     site.ec2.attach_network_interface(NetworkInterfaceId=interface, InstanceId=node, DeviceIndex=1)
-    return site
+    return {}
 
 
-@pytest.fixture(params=["site", "terraform"])
-def play(request, cluster, tmp_path, monkeypatch):
+@pytest.fixture
+def play(site, variables, tmp_path, monkeypatch):
     """Return a function that runs a playbook on either tool's cluster, with an ssh command that always fails."""
     ssh, inventory = tmp_path / "ssh", tmp_path / "nat.json"
     ssh.write_text("#!/bin/sh\nexit 255\n")
     ssh.chmod(0o755)
     inventory.write_text(json.dumps(TERRAFORM_INVENTORY))
-    monkeypatch.setitem(cluster.operator.environment, "ANSIBLE_SSH_EXECUTABLE", str(ssh))
+    monkeypatch.setitem(site.operator.environment, "ANSIBLE_SSH_EXECUTABLE", str(ssh))
 
     def run(playbook, *arguments):
-        mark = cluster.aws.calls.mark()
-        if request.param == "site":
-            result = cluster.play(playbook, *arguments, check=False)
+        mark = site.aws.calls.mark()
+        if variables is not None:
+            result = site.play(playbook, *arguments, check=False, **variables)
         else:
-            result = cluster.operator.playbook(playbook, "-i", str(inventory), *arguments, check=False, timeout=300)
+            result = site.operator.playbook(playbook, "-i", str(inventory), *arguments, check=False, timeout=300)
         assert result.rc == UNREACHABLE, result.tail()
-        assert cluster.writes(mark) == []
+        assert site.writes(mark) == []
         return result
 
     return run
