@@ -30,8 +30,6 @@ def move_elastic_ip_to_a_node(site):
 def variables(request, site):
     """Provision a cluster, and return the variables of its failover method. A Terraform cluster has none."""
     site.fill()
-    if request.param == "terraform":
-        return None
     if request.param == "elastic_ip":
         variables = {"provision_failover": "elastic_ip", "provision_eni_ip": None}
         site.provision(**variables)
@@ -40,7 +38,7 @@ def variables(request, site):
     site.provision()
     interface, node = site.eni()["NetworkInterfaceId"], site.hosts()[0]["InstanceId"]
     site.ec2.attach_network_interface(NetworkInterfaceId=interface, InstanceId=node, DeviceIndex=1)
-    return {}
+    return None if request.param == "terraform" else {}
 
 
 @pytest.fixture
