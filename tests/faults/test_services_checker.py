@@ -114,6 +114,27 @@ def test_nat64_has_the_same_invariants() -> None:
     assert broken(whole([*events, outage]))["I2"].startswith("nat-b: IPv6: 1 of")
 
 
+@pytest.mark.parametrize(
+    ("fault", "seconds", "extra_calls"),
+    [("partition", 120, 0), ("api", 120, 0), ("partition", 220, 65), ("cut_ring", 220, 65), ("api", 220, 100)],
+)
+def test_a_fault_raises_the_call_limit_after_two_minutes(fault, seconds, extra_calls):
+    def limit(kind):
+        facts = checker.Facts(without(keep(fault=kind), "heal"))
+        facts.end = STEADY + seconds
+        return facts.most_calls()
+
+    assert limit(fault) - limit("busy") == extra_calls * len(keep()[0]["services"])
+
+
+def test_a_repeated_fault_raises_the_call_limit_like_a_continuous_one():
+    first = {"t": FAULT, "kind": "inject", "number": 1, "do": "partition", "at": None, "hosts": [], "options": {}}
+    continuous = checker.Facts(without(keep(), "heal"))
+    repeated = checker.Facts([*keep(), {**first, "t": 200.0, "number": 2}])
+    continuous.end = repeated.end = 300.0
+    assert repeated.most_calls() == continuous.most_calls()
+
+
 def test_a_packet_that_reaches_the_internet_twice() -> None:
     events = whole([*keep(), {"t": 12.0, "kind": "doubled", "service": "nat-a", "number": 7}])
     assert broken(events) == {"I1": "packet 7 of nat-a reached the internet twice, at +2.00 s"}

@@ -28,6 +28,12 @@ COPIES = 20  # mirrored packets that may be in flight when the Elastic IP moves
 BOTH = 30.0  # seconds after the faults in which a node may still detect that it is no longer active
 CHECK_INTERVAL = 10.0  # the cluster_check_interval of the tested cluster, in seconds
 STANDBY_READS_SINGLE_AZ, STANDBY_READS_MULTI_AZ = 2, 5  # for each check (aws/own_interface.py)
+LONG_SECONDS = 120.0  # a case's own call limit must cover its faults for this long
+# Calls per second while the nodes are out of contact: the active node renews its lease every 5 s, and reconciles with
+# two reads every 12 s. The standby writes a marker and reads the lease when it would expire, after at least 7 s.
+PARTITION_CALLS = 1 / 5 + 2 / 12 + 2 / 7
+RETRY_CALLS = 1.0  # per second while EC2 fails: a reconciler that has not settled retries for 6 s in every 18 s
+SUSTAINED_CALLS = {"cut_ring": PARTITION_CALLS, "partition": PARTITION_CALLS, "api": RETRY_CALLS}  # by fault
 
 
 class Facts(checker.Facts):
@@ -38,10 +44,21 @@ class Facts(checker.Facts):
         self.hosts = (*self.hosts, *(home for home in homes if home not in self.hosts))
 
     def most_calls(self) -> int:
-        """Allow the common budget for each service, plus its standby's periodic checks of its own ENI."""
+        """Allow each service the common budget, its standby's checks of its own ENI, and the cost of long faults."""
         checks = int((self.end - self.phases["steady"]) / CHECK_INTERVAL)
         reads = STANDBY_READS_MULTI_AZ if len(self.services) > 1 else STANDBY_READS_SINGLE_AZ
-        return (super().most_calls() + checks * reads) * len(self.services)
+        return (super().most_calls() + checks * reads + self._sustained_calls()) * len(self.services)
+
+    def _sustained_calls(self) -> int:
+        """Return the calls that faults cause after the first LONG_SECONDS of the history.
+
+        A repeated fault counts as one, because the lease and the reconciler's passes continue through its gaps.
+        """
+        late, calls = Span(self.phases["steady"] + LONG_SECONDS, self.end), 0.0
+        for fault, rate in SUSTAINED_CALLS.items():
+            if spans := self.lasting(fault):
+                calls += rate * max(0.0, Span(spans[0].start, spans[-1].end).common(late).seconds)
+        return int(calls)
 
     def serving(self, service: str, host: str, surely: bool = True) -> list[Span]:
         """Return the periods in which a node's kernel forwarded for an egress IP."""
