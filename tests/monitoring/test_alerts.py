@@ -191,8 +191,8 @@ def test_every_panel_of_the_dashboard_has_numbers(watched: Watched) -> None:
     dashboard = json.loads((FILES / "grafana.json").read_text())
     empty = []
     for panel in dashboard["panels"]:
-        # This cluster is single-AZ without the egress filter, and the lab's links are not AWS's.
-        if panel["title"].startswith(("Multi-AZ", "Egress filter", "Network allowances exceeded")):
+        # This cluster has a floating ENI and no egress filter, and the lab's links are not AWS's.
+        if panel["title"].startswith(("Elastic IP", "Egress filter", "Network allowances exceeded")):
             continue
         for target in panel["targets"]:
             expression = re.sub(r"\$__rate_interval", "1m", target["expr"]).replace("$pair", ".*")
