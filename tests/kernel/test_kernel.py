@@ -62,7 +62,8 @@ def test_a_short_connection_has_one_event(host: NatHost, before: str) -> None:
         assert made.returncode == 0, made.stderr
         assert len(events(host, "", "", GATEWAY)) == 1
     finally:
-        host.shell("ip netns delete client; systemctl start conntrackd")
+        # Without the link, its conntrack entries are stale, and the next test's `apply` would report them.
+        host.shell("ip link delete clients; ip netns delete client; conntrack --flush; systemctl start conntrackd")
 
 
 def test_the_other_firewall_loads_as_well(host: NatHost) -> None:
