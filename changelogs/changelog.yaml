@@ -270,6 +270,8 @@ releases:
         move`` reports the failure and its reason.
       - A switchover that moves nothing prints the command that would.
       - An empty value in ``default_tags`` no longer fails ``apply``.
+      - An upgrade from 0.1.0 no longer interrupts client traffic. systemd-networkd
+        deleted that version's routing rules for a fraction of a second.
       - Automatic failback waits while Terraform or a playbook changes the preferred
         node.
       - Connections survive a failover while conntrackd is slow, a resync of more
@@ -354,5 +356,6 @@ releases:
     - egress.yml
     - migrations.yml
     - nat64.yml
+    - protect-rules.yml
     - unreachable.yml
-    release_date: '2026-12-29'
+    release_date: '2026-12-30'

@@ -52,7 +52,9 @@
       # It is not restarted here, because it manages the node's primary address.
       - path: "{{ __router_network }}"
         content: "{{ lookup('ansible.builtin.template', 'other_tools/05-evernat.network.j2') }}"
-        then: sh -c '! systemctl --quiet is-active systemd-networkd.service || networkctl reload; {{ __router_flush_links }}'
+        then: >-
+          sh -c '{{ __router_protect_rules }};
+          ! systemctl --quiet is-active systemd-networkd.service || networkctl reload; {{ __router_flush_links }}'
       # The file name sorts after netplan's 10-netplan.conf.
       - path: /etc/systemd/system/systemd-networkd-wait-online.service.d/evernat.conf
         content: "{{ lookup('ansible.builtin.template', 'other_tools/wait-online.conf.j2') }}"

@@ -41,6 +41,12 @@ __router_network: /etc/systemd/network/05-evernat.network
 # Wait for cloud-init's hotplug hook to finish. The hook itself waits at most 30 s for EC2.
 __router_wait_for_hotplug: >-
   timeout 60 sh -c "while systemctl show --property=ActiveState cloud-init-hotplugd.service | grep -qx ActiveState=activating; do sleep 0.2; done"
+# When networkd reloads, it deletes routing rules that lack `protocol kernel`, as those of version 0.1.0 do. Replace each such rule of the
+# NAT routing tables with a protected copy. Each line of evernat-router.added ends with a table, and `ip rule del` deletes the older of two matches.
+__router_protect_rules: >-
+  for table in $(grep -so "[0-9]*$" /run/evernat-router.added | sort -u);
+  do ip -details rule show table $table | sed -n "s/:\(.*\) proto unspec *$/\1/p"; done |
+  while read -r rule; do ip rule add priority $rule protocol kernel && ip rule del priority $rule; done
 # Remove all addresses and routes from the ENI for client traffic. networkd may still be applying cloud-init's configuration and leave an address
 # there, which Pacemaker would take for a half-started resource. Skipped once evernat-router.service runs, because the node may then be active.
 __router_flush_links: >-
