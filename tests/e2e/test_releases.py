@@ -22,6 +22,7 @@ from test_connections import ALL, wait_until_recovered, wait_until_replicated
 from lab.benchmark.replacements import terminate
 from lab.cluster import wait_for
 from lab.lab import QUICK_DELAYS, Delays, Lab, LabSettings
+from lab.operator import PlaybookRun
 from lab.pair import Pair
 from lab.released import RELEASES, WITH_SERVICES, WITH_SINGLE_AZ_ELASTIC_IP, also_typed, unpack
 from lab.services import Services
@@ -42,6 +43,7 @@ WITHOUT_EGRESS_FILTER = "3a49e224"  # the last such release
 OTHERS_RULE = "-A INPUT -s 203.0.113.1/32 -j DROP"
 MOVE_LIMIT = 120.0  # seconds
 CHECKED_LIMIT = 120.0
+HOTPLUG_LIMIT = 120.0
 
 
 def through(pair: PairUnderTest, work: Callable[[], object]) -> Record:
@@ -54,6 +56,32 @@ def through(pair: PairUnderTest, work: Callable[[], object]) -> Record:
         return traffic.stop()
 
 
+class HotplugRuns(Exception):
+    """cloud-init is configuring a newly attached ENI."""
+
+
+def is_hotplug_running(pair: Pair) -> bool:
+    show = ("systemctl", "show", "--property=ActiveState", "--value", "cloud-init-hotplugd.service")
+    return any(pair.run(host, *show).strip() == "activating" for host in pair.lab.pair())
+
+
+def run_released_site(pair: Pair) -> PlaybookRun:
+    """Run `site`, and start over after cloud-init's hotplug hook if that is still running.
+
+    Earlier releases reload systemd during the hook, which can take an instance offline.
+    """
+
+    def stop_during_hotplug(line: str) -> None:
+        if line.startswith("PLAY [Configure the ") and is_hotplug_running(pair):
+            raise HotplugRuns
+
+    try:
+        return pair.playbook("site", check=False, on_line=stop_during_hotplug)
+    except HotplugRuns:
+        wait_for("the hotplug hooks have ended", lambda: not is_hotplug_running(pair), HOTPLUG_LIMIT, lambda: "running")
+        return pair.playbook("site", check=False)
+
+
 def build(commit: str, pair: Pair, folder: Path) -> None:
     """Have a release's own `site` make the pair, and leave today's collection installed.
 
@@ -62,7 +90,7 @@ def build(commit: str, pair: Pair, folder: Path) -> None:
     """
     unpack(commit, folder)
     pair.install(folder)
-    if pair.playbook("site", check=False).rc != 0:
+    if run_released_site(pair).rc != 0:
         pair.run(pair.lab.pair()[0], "crm_resource", "--refresh")
         pair.playbook("site")
     pair.install()
