@@ -291,6 +291,8 @@ releases:
       - The playbook ``trial`` no longer injects faults if its verification could
         not reach a node. With a Terraform inventory, the other playbooks report only
         the SSH error.
+      - The playbooks wait for cloud-init to configure a newly attached ENI before
+        they install packages. Doing both at once could take a new instance offline.
       - '``evernat status`` reports a failed stop and a full ``/run`` as such.'
       - '``teardown`` no longer reports success when AWS has kept an Elastic IP. After
         an error, it lists the remaining steps.'
@@ -354,6 +356,7 @@ releases:
     - 0.5.0.yml
     - deployment.yml
     - egress.yml
+    - hotplug.yml
     - migrations.yml
     - nat64.yml
     - protect-rules.yml

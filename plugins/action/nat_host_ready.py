@@ -14,10 +14,19 @@ from typing import Any
 from ansible.errors import AnsibleError
 from ansible.plugins.action import ActionBase
 
+# Attaching an ENI starts cloud-init's hotplug hook, which runs `netplan apply`. If a package installation reloads
+# systemd at that moment, networkd finds no configuration for the primary link and takes the instance offline.
+HOTPLUG_WAIT_SCRIPT = (
+    'timeout 60 sh -c "while systemctl show --property=ActiveState cloud-init-hotplugd.service'
+    ' | grep -qx ActiveState=activating; do sleep 0.2; done"'
+)
 # SSH is up before the user data has run, and the user data may configure apt. Stop waiting ten minutes after boot,
 # because the user data may have started a process that never exits.
-CLOUD_INIT_WAIT_SCRIPT = """left=$((600 - $(ps -o etimes= -p 1)))
-! command -v cloud-init >/dev/null || [ "$left" -le 0 ] || timeout "$left" cloud-init status --wait"""
+CLOUD_INIT_WAIT_SCRIPT = f"""left=$((600 - $(ps -o etimes= -p 1)))
+! command -v cloud-init >/dev/null || [ "$left" -le 0 ] || timeout "$left" cloud-init status --wait
+code=$?
+{HOTPLUG_WAIT_SCRIPT}
+exit $code"""
 TIMEOUT_CODE = 124  # exit code of `timeout`
 SUCCESS_CODES = (0, 2)  # cloud-init exits with 2 if it only had warnings
 ARGUMENT_SPEC = {"timeout": {"type": "int", "default": 300}}

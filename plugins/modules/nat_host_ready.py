@@ -11,6 +11,7 @@ version_added: 0.2.0
 short_description: Wait until a new host can be configured
 description:
   - Waits until the host is reachable, then waits for cloud-init until at most ten minutes after boot.
+  - Also waits at most one minute for cloud-init to configure a newly attached network interface.
   - The task warns if cloud-init ends with an error, and fails if the host cannot be reached.
   - PRIVATE to the collection. It may change in any release.
 author:

@@ -116,6 +116,13 @@ def test_an_error_of_cloud_init_is_a_warning(play: Play) -> None:
     assert ("nat-a: cloud-init ended with an error." in words(run)) is is_young
 
 
+def test_a_host_is_not_ready_while_the_hotplug_hook_runs(play: Play, tmp_path: Path) -> None:
+    busy_twice = "[ $(grep -c hotplugd HERE/calls) -le 2 ] && echo ActiveState=activating"
+    run = play("nat_host_ready", {}, cloud_init="exit 0", systemctl=busy_twice)
+    assert run.rc == 0, run.output
+    assert (tmp_path / "calls").read_text().count("cloud-init-hotplugd.service") == 3
+
+
 def test_a_host_that_cannot_be_reached_is_named_with_the_usual_causes(play: Play, tmp_path: Path) -> None:
     ssh = tmp_path / "ssh"
     ssh.write_text("#!/bin/sh\necho no route to host >&2\nexit 255\n")

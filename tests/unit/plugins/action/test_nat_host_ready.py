@@ -4,9 +4,11 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 from ansible.errors import AnsibleError
 from ansible_collections.evernat.aws.plugins.action import nat_host_ready
 from ansible_collections.evernat.aws.tests.unit.plugins.action.fake_host import action, said
@@ -44,3 +46,8 @@ def test_trouble_of_cloud_init_is_a_warning(code: int, how: str) -> None:
     result, _times = waited([said(rc=code)])
     assert "failed" not in result
     assert result["warnings"][0].startswith(f"nat-a: cloud-init {how}.")
+
+
+def test_the_router_role_waits_for_the_hotplug_hook_in_the_same_way() -> None:
+    variables = yaml.safe_load((Path(nat_host_ready.__file__).parents[2] / "roles/router/vars/main.yml").read_text())
+    assert variables["__router_wait_for_hotplug"] == nat_host_ready.HOTPLUG_WAIT_SCRIPT
