@@ -293,6 +293,8 @@ releases:
         the SSH error.
       - The playbooks wait for cloud-init to configure a newly attached ENI before
         they install packages. Doing both at once could take a new instance offline.
+      - With OpenSSL 3.0, parallel AWS calls no longer crash a playbook with ``A worker
+        was found in a dead state``.
       - '``evernat status`` reports a failed stop and a full ``/run`` as such.'
       - '``teardown`` no longer reports success when AWS has kept an Elastic IP. After
         an error, it lists the remaining steps.'
@@ -360,5 +362,6 @@ releases:
     - migrations.yml
     - nat64.yml
     - protect-rules.yml
+    - tls.yml
     - unreachable.yml
     release_date: '2026-12-30'

@@ -30,6 +30,7 @@ from ansible_collections.amazon.aws.plugins.module_utils.modules import AnsibleA
 from ansible_collections.amazon.aws.plugins.module_utils.tagging import boto3_tag_list_to_ansible_dict
 from ansible_collections.amazon.aws.plugins.module_utils.transformation import ansible_dict_to_boto3_filter_list
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import instances_in
+from ansible_collections.evernat.aws.plugins.module_utils._aws.tls import serialize_ca_loading
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import (
     ApiError,
     Clock,
@@ -311,6 +312,7 @@ def client_factory(module: AnsibleAWSModule, service: str = "ec2") -> Callable[[
     """
 
     def connect(seconds: float) -> Any:
+        serialize_ca_loading()
         config = botocore.config.Config(
             connect_timeout=seconds * 0.3,
             read_timeout=seconds * 0.7,
