@@ -271,7 +271,7 @@ releases:
       - A switchover that moves nothing prints the command that would.
       - An empty value in ``default_tags`` no longer fails ``apply``.
       - An upgrade from 0.1.0 no longer interrupts client traffic. systemd-networkd
-        deleted that version's routing rules for a fraction of a second.
+        deleted that version's routing rules.
       - Automatic failback waits while Terraform or a playbook changes the preferred
         node.
       - Connections survive a failover while conntrackd is slow, a resync of more
