@@ -440,6 +440,15 @@ class Lab:
                     self.fabric.power_cut(instance_id)
                     self.power_on(instance_id)
 
+    def stop_instance(self, instance_id: str) -> None:
+        """Stop an instance through EC2 and wait until it has stopped. Raise HostTimeout if it does not."""
+
+        def state() -> str:
+            return self.instance_state(instance_id)
+
+        self.ec2.stop_instances(InstanceIds=[instance_id])
+        wait_until(f"{instance_id} has stopped", lambda: state() == "stopped", STOP_LIMIT, state)
+
     def start_stopped(self) -> None:
         """Have EC2 start each instance of the pair that it has stopped, as fencing does, a while ago: call it again.
 

@@ -10,10 +10,8 @@ import pytest
 from pair_under_test import PairUnderTest
 
 from lab.benchmark.replacements import lose_a_host, terminate
-from lab.hosts.wait import wait_until
 from lab.services import Services
 
-LIMIT = 60.0  # seconds
 LOOKS_SECONDS = 10.0  # in which the group has looked at its instance several times
 OUTDATED = "would be replaced with outdated settings"
 
@@ -38,14 +36,9 @@ def test_all_hosts_are_terminated_and_the_nat_comes_back(pair: PairUnderTest) ->
 def test_a_stopped_host_is_left_alone(pair: PairUnderTest) -> None:
     """A person stops a host for a while. Its group would terminate it, unless the host puts itself into Standby."""
     lab, stopped = pair.lab, pair.standby
-
-    def is_stopped() -> bool:
-        return lab.instance_state(stopped) == "stopped"
-
-    lab.ec2.stop_instances(InstanceIds=[stopped])
-    wait_until("it is stopped", is_stopped, LIMIT, lambda: lab.instance_state(stopped))
+    lab.stop_instance(stopped)
     time.sleep(LOOKS_SECONDS)
-    assert is_stopped()
+    assert lab.instance_state(stopped) == "stopped"
     lab.ec2.start_instances(InstanceIds=[stopped])
     pair.wait_sound()
     assert stopped in lab.pair()

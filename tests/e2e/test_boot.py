@@ -21,7 +21,7 @@ from lab.hosts.wait import wait_until
 from lab.lab import QUICK_DELAYS, LabSettings
 
 IN_CLUSTER = 60.0  # seconds from the power to the membership: `evernat status` counts on it
-STATE_LIMIT = 180.0  # seconds until EC2 has stopped or started a host
+STATE_LIMIT = 180.0  # seconds for a host to boot, or for a link to appear or disappear
 NETPLAN = "/etc/netplan/50-cloud-init.yaml"
 # With a host per zone, one shutdown in eight has Pacemaker ask a host to start what the other one serves by now.
 # The agent refuses.
@@ -62,15 +62,8 @@ def boots(pair: PairUnderTest, instance: str, act: Callable[[], object]) -> None
 
 
 def stop_and_start(pair: PairUnderTest, instance: str) -> None:
-    ec2, lab = pair.lab.ec2, pair.lab
-    ec2.stop_instances(InstanceIds=[instance])
-    wait_until(
-        "it is stopped",
-        lambda: lab.instance_state(instance) == "stopped",
-        STATE_LIMIT,
-        lambda: lab.instance_state(instance),
-    )
-    ec2.start_instances(InstanceIds=[instance])
+    pair.lab.stop_instance(instance)
+    pair.lab.ec2.start_instances(InstanceIds=[instance])
 
 
 def idle(pair: PairUnderTest) -> str:

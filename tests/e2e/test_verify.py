@@ -12,12 +12,10 @@ from typing import Any
 import pytest
 from pair_under_test import PairUnderTest
 
-from lab.hosts.wait import wait_until
 from lab.lab import CHECK_IP_ADDRESS
 from lab.vpc.fabric import API_ADDRESS
 
 POLICY = "move-the-interface"
-STOP_LIMIT = 60.0  # seconds
 # Its block runs while the trouble is there.
 Trouble = Callable[[PairUnderTest], AbstractContextManager[None]]
 
@@ -43,14 +41,7 @@ def on_standby(broken: str, mended: str) -> Trouble:
 @contextmanager
 def stopped_host(pair: PairUnderTest) -> Iterator[None]:
     """Wait until the instance has stopped, because it calls EnterStandby while it shuts down."""
-    lab, instance = pair.lab, pair.standby
-    lab.ec2.stop_instances(InstanceIds=[instance])
-    wait_until(
-        "the instance has stopped",
-        lambda: lab.instance_state(instance) == "stopped",
-        STOP_LIMIT,
-        lambda: lab.instance_state(instance),
-    )
+    pair.lab.stop_instance(pair.standby)
     yield  # it is started again when the pair is given back
 
 
