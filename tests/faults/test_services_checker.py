@@ -15,6 +15,8 @@ from histories import FAULT, HEALED, OVER, STEADY, A, B, call, changed, whole, w
 from history import Event
 from services import checker
 
+from lab import ROOT
+
 C = "i-c"
 ELASTIC_IPS = {A: "198.51.100.1", B: "198.51.100.2", C: "198.51.100.3"}
 NAMES = {A: "nat-a", B: "nat-b", C: "nat-c"}
@@ -125,6 +127,16 @@ def test_a_fault_raises_the_call_limit_after_two_minutes(fault, seconds, extra_c
         return facts.most_calls()
 
     assert limit(fault) - limit("busy") == extra_calls * len(keep()[0]["services"])
+
+
+def test_the_call_rate_of_a_partition_follows_the_agents_intervals(monkeypatch):
+    monkeypatch.syspath_prepend(ROOT / "agent")
+    from evernat.watcher.partition import claim_writer, reconciler
+
+    lease = 1 / claim_writer.RENEW_SECONDS
+    passes = 2 / reconciler.MAX_PASS_SECONDS
+    standby = 2 / (claim_writer.CLAIM_SECONDS - claim_writer.RENEW_SECONDS)
+    assert lease + passes + standby == pytest.approx(checker.PARTITION_CALLS)
 
 
 def test_a_repeated_fault_raises_the_call_limit_like_a_continuous_one():
