@@ -269,6 +269,8 @@ releases:
       - A switchover during an EC2 outage leaves the source forwarding, and ``evernat
         move`` reports the failure and its reason.
       - A switchover that moves nothing prints the command that would.
+      - A wait that expires while AWS responds slowly reports what it was waiting
+        for, instead of a network timeout.
       - An empty value in ``default_tags`` no longer fails ``apply``.
       - An upgrade from 0.1.0 no longer interrupts client traffic. systemd-networkd
         deleted that version's routing rules.

@@ -19,7 +19,11 @@ from concurrent.futures import ThreadPoolExecutor
 from fnmatch import fnmatchcase
 from typing import Any, NamedTuple, Optional, Union
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api, describe_parameters
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import (
+    CALL_TIMEOUT_SECONDS,
+    Api,
+    describe_parameters,
+)
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import UNAUTHORIZED_CODE, ApiError
 
 AwsResponse = Mapping[str, Any]  # a boto3 response
@@ -45,7 +49,7 @@ class Step(NamedTuple):
     until: Optional[Callable[[AwsResponse], bool]] = None  # repeat the call until its response passes this test
     # Describes `until` for the error "Timed out waiting for ...". If empty, a timeout returns the last response.
     waits_for: str = ""
-    seconds: float = 60.0  # time limit, including retries
+    seconds: float = 60.0  # time limit, including retries; the last call may finish after it
     unless: Any = None  # a Step that runs before each retry, to check whether the call has already taken effect
 
     @property
@@ -165,10 +169,13 @@ def walk(
 
 def _run_step(step: Step, api: Api) -> AwsResponse:
     """Repeat a call until its response is acceptable. A new resource may not be visible everywhere yet."""
+    # A repeated call may start just before the time limit. It gets time for its response, or the error would be a
+    # network timeout instead of what the step was waiting for.
+    extended = api.with_deadline(step.seconds + CALL_TIMEOUT_SECONDS)
     api, is_repeated = api.with_deadline(step.seconds), False
     while True:
         try:
-            response = _send(step, api, is_repeated)
+            response = _send(step, extended if is_repeated else api, is_repeated)
             if not step.until or step.until(response):
                 return response
         except ApiError as error:

@@ -26,6 +26,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
 from ansible_collections.evernat.aws.plugins.module_utils._aws.private_ips import ensure_count
 from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import FakeBoto, refusal
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+from botocore.exceptions import ReadTimeoutError
 
 LOST = refusal("InternalError", status=500)
 NO_PROFILE = refusal(
@@ -46,6 +47,27 @@ class Boto(FakeBoto):
 
     def do_describe_addresses(self, **parameters: Any) -> dict[str, Any]:
         return {"Addresses": [*self.addresses]}
+
+
+class SlowBoto(Boto):
+    """Responds after `latency` seconds, unless the client's timeout is shorter. Refuses every launch."""
+
+    def __init__(self, clock: VirtualClock, latency: float, timeout: float) -> None:
+        super().__init__()
+        self.clock, self.latency, self.timeout = clock, latency, timeout
+
+    def do_describe_addresses(self, **parameters: Any) -> dict[str, Any]:
+        self._wait()
+        return {"Addresses": []}
+
+    def do_run_instances(self, **parameters: Any) -> dict[str, Any]:
+        self._wait()
+        raise NO_PROFILE
+
+    def _wait(self) -> None:
+        self.clock.sleep(min(self.latency, self.timeout))
+        if self.latency > self.timeout:
+            raise ReadTimeoutError(endpoint_url="EC2")
 
 
 def start(name: str, **more: Any) -> Step:
@@ -138,6 +160,26 @@ def test_the_last_answer_counts_if_nobody_is_told_what_is_waited_for() -> None:
     assert (answer, 8 <= seconds <= 10) == ({"Addresses": []}, True)
     with pytest.raises(Refused, match=r"Timed out waiting for EC2"):
         taken(boto, one(asked._replace(waits_for="EC2")))
+
+
+@pytest.mark.parametrize("latency", [0.6, 1.1, 2.5, 5.5])
+@pytest.mark.parametrize(
+    ("step", "message"),
+    [
+        (query("describe_addresses", {}, until=lambda answer: False, waits_for="EC2"), "Timed out waiting for EC2"),
+        (start("a"), "Invalid IAM Instance Profile name"),
+    ],
+    ids=["poll", "retry"],
+)
+def test_an_expired_wait_reports_its_own_reason_when_aws_is_slow(step: Step, message: str, latency: float) -> None:
+    """The limits vary how much time is left when the last call starts."""
+    clock = VirtualClock()
+    api = Api(lambda timeout: SlowBoto(clock, latency, timeout), clock, clock.now() + 3600, random.Random(1))
+    for limit in range(11, 31):
+        began = clock.now()
+        with pytest.raises(Refused, match=message):
+            execute(one(step._replace(seconds=limit)), {"ec2": api})
+        assert clock.now() - began < limit + latency
 
 
 @pytest.mark.parametrize(
