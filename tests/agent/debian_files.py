@@ -8,18 +8,27 @@ import os
 import subprocess
 from pathlib import Path
 
+from lab.hosts.image import locked
+
 
 def unpacked(package: str) -> Path:
     """Return the root of an extracted Debian package. Download it with apt unless it is cached."""
     cache = Path(os.environ.get("EVERNAT_CACHE", "/var/cache/evernat-lab")) / "packages"
     root = cache / package
-    if not (root / "complete").exists():
-        root.mkdir(parents=True, exist_ok=True)
-        download = subprocess.run(
-            ["apt-get", "download", "-q", package], cwd=root, capture_output=True, text=True, timeout=120, check=False
-        )
-        files = sorted(root.glob("*.deb"))
-        assert files, f"the Debian package {package} could not be fetched: {download.stderr}"
-        subprocess.run(["dpkg-deb", "-x", files[-1], root], check=True, timeout=60)
-        (root / "complete").touch()
+    if (root / "complete").exists():
+        return root
+    root.mkdir(parents=True, exist_ok=True)
+    with locked(cache / f"{package}.lock"):  # parallel suites share the cache
+        if not (root / "complete").exists():
+            _extract(package, root)
+            (root / "complete").touch()
     return root
+
+
+def _extract(package: str, root: Path) -> None:
+    download = subprocess.run(
+        ["apt-get", "download", "-q", package], cwd=root, capture_output=True, text=True, timeout=120, check=False
+    )
+    files = sorted(root.glob("*.deb"))
+    assert files, f"the Debian package {package} could not be fetched: {download.stderr}"
+    subprocess.run(["dpkg-deb", "-x", files[-1], root], check=True, timeout=60)
