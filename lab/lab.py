@@ -58,6 +58,7 @@ TRUSTED = "/etc/ssl/certs/ca-certificates.crt"
 # Where OpenSSL looks for it, by a hash of its name, and where update-ca-certificates does.
 AUTHORITY = ("/etc/ssl/certs/9fdc10c2.0", "/usr/local/share/ca-certificates/evernat-lab.crt")
 RUN = Path("/run/evernat-lab")
+HOSTS_DIRECTORY = "hosts"  # in the state directory of a lab
 OUT = ROOT / "lab" / "out"
 GONE = ("shutting-down", "terminated")
 REBOOT_INTERVAL = 0.2  # seconds between two looks whether a host asks for a reboot
@@ -154,6 +155,7 @@ class Lab:
             hooks=_Realiser(self),
         )
         self.state = RUN / settings.name
+        self.hosts_root = self.state / HOSTS_DIRECTORY  # the state root for every host, because purge() cleans only it
         self.fabric = Fabric(settings.name, settings.zone_latency, settings.ipv6)
         self.hosts = Hosts()
         self._releases = dict(RELEASES)  # the Debian of each image, also of those that the account has made
@@ -550,7 +552,7 @@ class Lab:
         for index, record in sorted(instance.interfaces.items()):
             self.fabric.plug(interface_of(record), instance.id, link_name(index), slot=FIRST_SLOT + index)
         rootfs = image.ensure(self._releases[instance.image_id])
-        host = Host(instance.id, rootfs, self.state / "hosts", netns, hostname_of(instance), in_cloud=True)
+        host = Host(instance.id, rootfs, self.hosts_root, netns, hostname_of(instance), in_cloud=True)
         if instance.image_id not in RELEASES:
             host.insert_disk(self._image(instance.image_id))
         self.hosts[instance.id] = host
@@ -687,7 +689,7 @@ def hostname_of(instance: InstanceRecord) -> str:
 
 def purge(name: str) -> None:
     """Remove what a lab of this name left, also after it was killed."""
-    hosts.purge(RUN / name / "hosts")
+    hosts.purge(RUN / name / HOSTS_DIRECTORY)
     Fabric(name).down()
     unfurnish(f"evernat-{name}-")
     shutil.rmtree(RUN / name, ignore_errors=True)

@@ -150,8 +150,7 @@ def fresh(release: str, folder: Path) -> Iterator[Controller]:
         Lab(LabSettings(name=f"control{release}", delays=QUICK_DELAYS, zones=2)) as lab,
         registries(lab, release, folder),
     ):
-        place = (image.ensure(release), lab.state / "controller", lab.operator_netns)
-        host = Host("controller", *place, hostname="controller")
+        host = Host("controller", image.ensure(release), lab.hosts_root, lab.operator_netns, hostname="controller")
         try:
             host.boot(what_a_user_has(lab))
             host.wait_running()
