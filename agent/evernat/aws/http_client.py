@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 
 
 MAX_RESPONSE_BYTES = 1 << 20
+GATEWAY_ERRORS = (502, 503, 504)  # what a load balancer without a working backend returns
+THROTTLED = b"<Code>RequestLimitExceeded<"  # also has status 503, but applies to all of EC2's addresses
 
 Result = TypeVar("Result")
 
@@ -78,7 +80,7 @@ class HttpClient:
         self.host_header = host if default else f"{host}:{self.port}"
         self.path = parts.path or "/"
         self.target = f"{self.path}?{parts.query}" if parts.query else self.path
-        self._connection: http.client.HTTPConnection | None = None
+        self._connection: _Connection | None = None
         self._opening: threading.Thread | None = None
         self._is_retired = False
 
@@ -126,17 +128,20 @@ class HttpClient:
             connection.close()
             raise ConnectionAbortedError("the request was canceled")
         connection.sock.settimeout(timeout)
+        resolver.record_request(connection.address)
         connection.request(method, path, body=body or None, headers=dict(headers))
         response = connection.getresponse()
         answer = response.read(MAX_RESPONSE_BYTES)
         if not response.isclosed():
             raise ValueError(f"an answer of more than {MAX_RESPONSE_BYTES} bytes")
+        if response.status in GATEWAY_ERRORS and THROTTLED not in answer:
+            connection.close()  # a retry may reach another address
+        else:
+            resolver.record_response(connection.address)
         return Response(response.status, answer, _http_date(response.getheader("Date")))
 
-    def _connect(self, timeout: float) -> http.client.HTTPConnection:
-        if not self.secure:
-            return http.client.HTTPConnection(self.name, self.port, timeout=timeout)
-        return _SecureConnection(self.name, self.port, timeout)
+    def _connect(self, timeout: float) -> _Connection:
+        return (_SecureConnection if self.secure else _Connection)(self.name, self.port, timeout)
 
     def retire(self) -> None:
         """Close this client for good. A request that another thread has not sent yet is never sent."""
@@ -151,8 +156,25 @@ class HttpClient:
                 connection.sock.shutdown(socket.SHUT_RDWR)
 
 
-class _SecureConnection(http.client.HTTPConnection):
-    """An HTTPS connection that falls back to a cached address. The certificate must always match the host name."""
+class _Connection(http.client.HTTPConnection):
+    """An HTTP connection. It uses no cached address, because nothing would authenticate the server."""
+
+    address = ""
+
+    def connect(self) -> None:
+        self.sock = self._open(float(self.timeout or 0.0))
+        self.address = self.sock.getpeername()[0]
+
+    def _open(self, timeout: float) -> socket.socket:
+        return resolver.connect(self.host, self.port, timeout, handshake=self._handshake, use_cache=False)
+
+    def _handshake(self, plain: socket.socket) -> socket.socket:
+        plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        return plain
+
+
+class _SecureConnection(_Connection):
+    """An HTTPS connection that falls back to cached addresses. The certificate must always match the host name."""
 
     default_port = 443
 
@@ -160,15 +182,13 @@ class _SecureConnection(http.client.HTTPConnection):
         super().__init__(name, port, timeout=timeout)
         self._context = tls_context()
 
-    def connect(self) -> None:
-        plain = resolver.connect(self.host, self.port, float(self.timeout or 0.0))
-        try:
-            plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            self.sock = self._context.wrap_socket(plain, server_hostname=self.host)
-        except BaseException:
-            plain.close()
-            raise
-        resolver.cache_address(self.host, self.sock.getpeername()[0])
+    def _open(self, timeout: float) -> socket.socket:
+        connection = resolver.connect(self.host, self.port, timeout, handshake=self._handshake)
+        resolver.cache_address(self.host, connection.getpeername()[0])
+        return connection
+
+    def _handshake(self, plain: socket.socket) -> socket.socket:
+        return self._context.wrap_socket(super()._handshake(plain), server_hostname=self.host)
 
 
 def tls_context() -> ssl.SSLContext:

@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-import socket
+import contextlib
 import threading
 import time
 
@@ -13,27 +13,25 @@ from evernat.aws import resolver
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
-    from typing import Any
 
 
-CONNECT_SECONDS = 0.5  # timeout per address
-CONNECT_ADDRESSES = 2  # maximum number of addresses to try
+CONNECT_SECONDS = 0.5  # for all addresses together
 REACHABLE_SECONDS, UNREACHABLE_SECONDS = 5.0, 0.5  # how long a success and a failure are cached
-RESOLVE_SECONDS, RESOLVE_RETRY_SECONDS = 300.0, 5.0  # time between DNS lookups: normally, and after a failure
+RESOLVE_SECONDS, RESOLVE_RETRY_SECONDS = 60.0, 5.0  # time between DNS lookups: normally, and after a failure
 
 
 class TcpProbe:
     """A reachability test for one server. It only opens a TCP connection and makes no API call.
 
-    The name is resolved in advance, in a thread, because DNS may hang just when the result is needed.
+    It tries the same addresses as an API call. But the name is resolved in advance, in a thread, because DNS may hang
+    just when the result is needed.
     """
 
     def __init__(self, name: str, port: int, now: Callable[[], float] = time.monotonic) -> None:
         self._name = name
         self._port = port
         self._now = now
-        cached = resolver.cached_address(name)  # this cache survives a reboot
-        self._addresses: list[Any] = [(cached, port)] if cached else []
+        self._addresses: list[str] = []
         self._thread: threading.Thread | None = None
         self._resolved_at: float | None = None
         self._failed = False  # a connection failed since the last lookup, so the address may have changed
@@ -58,22 +56,15 @@ class TcpProbe:
         return self._open
 
     def answers(self, source: str = "") -> bool:
-        """Return whether a connection from the address `source` succeeds. Waits up to CONNECT_SECONDS per address."""
-        answered = any(self._connects(address, source) for address in self._addresses[:CONNECT_ADDRESSES])
-        self._failed = not answered
-        return answered
+        """Return whether a connection from the address `source` succeeds within CONNECT_SECONDS."""
+        try:
+            resolver.connect_resolved(self._name, self._addresses, self._port, CONNECT_SECONDS, source).close()
+        except OSError:
+            self._failed = True
+            return False
+        self._failed = False
+        return True
 
     def _resolve(self) -> None:
-        try:
-            found = socket.getaddrinfo(self._name, self._port, socket.AF_INET, socket.SOCK_STREAM)
-        except OSError:
-            return  # keep the last known addresses
-        self._addresses = [entry[-1] for entry in found]
-
-    @staticmethod
-    def _connects(address: Any, source: str) -> bool:
-        try:
-            socket.create_connection(address, CONNECT_SECONDS, (source, 0)).close()
-        except OSError:
-            return False
-        return True
+        with contextlib.suppress(OSError, UnicodeError):  # keep the last known addresses
+            self._addresses = resolver.resolve(self._name, self._port)

@@ -41,7 +41,7 @@ class Wire:
 
 @given(broken(PLAIN, CHUNKED, MOVED))
 def test_an_answer_is_read_or_refused(text: bytes) -> None:
-    connection = http.client.HTTPConnection("ec2.test")
+    connection = http_client._Connection("ec2.test")
     connection.sock = Wire(text)  # type: ignore[assignment]
     server = HttpClient("http://ec2.test", "EC2")
     server._connection = connection
@@ -116,11 +116,12 @@ def test_a_server_that_hangs_keeps_no_action_from_ending(monkeypatch: pytest.Mon
 
 def test_a_secure_connection_has_its_time_and_is_closed_if_tls_fails(monkeypatch: pytest.MonkeyPatch) -> None:
     connect = Mock()
-    monkeypatch.setattr(resolver, "connect", connect)
+    monkeypatch.setattr(resolver, "resolve", lambda name, port: ["192.0.2.1"])
+    monkeypatch.setattr(socket, "create_connection", connect)
     monkeypatch.setattr(http_client, "tls_context", lambda: Mock(**{"wrap_socket.side_effect": OSError("no TLS")}))
     with pytest.raises(OSError, match="no TLS"):
-        HttpClient("https://ec2.test", "EC2")._connect(3.0).connect()
-    connect.assert_called_once_with("ec2.test", 443, 3.0)
+        HttpClient("https://ec2.test", "EC2")._connect(300.0).connect()
+    connect.assert_called_once_with(("192.0.2.1", 443), pytest.approx(300.0, abs=30.0), None)
     connect.return_value.setsockopt.assert_called_once_with(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     connect.return_value.close.assert_called_once_with()
     assert HttpClient("http://ec2.test", "EC2")._connect(3.0).timeout == 3.0

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the fallback to a cached address when DNS fails or hangs."""
+"""Test connections to servers with dead addresses, and the fallback to cached addresses when DNS fails or hangs."""
 
 from __future__ import annotations
 
@@ -9,17 +9,27 @@ import socket
 import threading
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 from unittest.mock import Mock
 
 import pytest
 
+from _evernat_core.api import ApiError
 from evernat.aws import resolver
+from evernat.aws.http_client import HttpClient
 from evernat.state import directory
 from evernat.watcher.tcp_probe import TcpProbe
 
 NAME = "ec2.eu-west-1.amazonaws.com"
+GOOD, SYNTHESIZED, DEAD = "192.0.2.9", "64:ff9b::c000:209", [f"192.0.2.{number}" for number in range(1, 5)]
+
+
+@pytest.fixture(autouse=True)
+def new_process(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(resolver, "_resolved", {})
+    monkeypatch.setattr(resolver, "_unanswered", {})
 
 
 @pytest.fixture
@@ -78,52 +88,158 @@ def test_a_name_that_is_resolved_counts_more(monkeypatch: pytest.MonkeyPatch, po
         assert connection.getpeername()[0] == "127.0.0.1"
 
 
-@pytest.mark.parametrize(("patience", "tried"), [(0.0, ["127.0.0.2", "127.0.0.1"]), (60.0, ["127.0.0.1"])])
-def test_a_server_that_has_moved_is_found_by_its_name(
-    monkeypatch: pytest.MonkeyPatch, patience: float, tried: list[str]
-) -> None:
-    """A slow name service is waited for once the last good address has failed. Each try has the time that is left."""
-    failed, seconds = threading.Event(), {}
+class Network:
+    """DNS and TCP in memory. Connections to the addresses that are neither `working` nor `refusing` hang."""
 
-    def resolve(*arguments: Any, **more: Any) -> Any:
-        assert threading.current_thread().daemon  # one that hangs keeps no program from ending
-        failed.wait(0 if patience else 60)
-        return [(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("127.0.0.1", 443))]
+    def __init__(self) -> None:
+        self.addresses: list[str] = []
+        self.working, self.refusing = {GOOD}, set()
+        self.tried: list[str] = []
+        self.ended = threading.Event()
 
-    def create(server: tuple[str, int], timeout: float) -> str:
-        seconds[server[0]] = timeout
-        if server[0] == "127.0.0.2":
-            failed.set()
+    def resolve(self, *arguments: Any, **more: Any) -> Any:
+        return [(0, 0, 0, "", (each, 443)) for each in self.addresses] or away()
+
+    def connect(self, server: tuple[str, int], timeout: float, source: Any = None) -> Mock:
+        self.tried.append(server[0])
+        if server[0] in self.working:
+            return Mock(address=server[0], source=source)
+        if server[0] in self.refusing:
             raise ConnectionRefusedError
-        return "connected"
-
-    monkeypatch.setattr(resolver, "DNS_WAIT_SECONDS", patience)
-    monkeypatch.setattr(socket, "getaddrinfo", resolve)
-    monkeypatch.setattr(socket, "create_connection", create)
-    resolver.cache_address(NAME, "127.0.0.2")
-    assert resolver.connect(NAME, 443, 600.0) == "connected"
-    assert list(seconds) == tried
-    assert all(1 < each <= 600 for each in seconds.values())
+        self.ended.wait(timeout)
+        self.working = set()  # the time is up
+        raise socket.timeout
 
 
-def test_without_a_last_good_address_the_name_service_has_all_the_time(monkeypatch: pytest.MonkeyPatch) -> None:
-    question = Mock(found=["127.0.0.1"])
-    monkeypatch.setattr(resolver, "_Lookup", Mock(return_value=question))
-    monkeypatch.setattr(socket, "create_connection", Mock())
-    resolver.connect(NAME, 443, 60.0)
-    question.join.assert_called_once_with(60.0)
+@pytest.fixture
+def network(monkeypatch: pytest.MonkeyPatch) -> Iterator[Network]:
+    made = Network()
+    monkeypatch.setattr(socket, "getaddrinfo", made.resolve)
+    monkeypatch.setattr(socket, "create_connection", made.connect)
+    yield made
+    made.ended.set()
 
 
-def test_after_the_last_good_address_the_name_service_has_what_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
-    question = Mock(found=[], error=None)
-    monkeypatch.setattr(resolver, "_Lookup", Mock(return_value=question))
-    monkeypatch.setattr(resolver, "time", Mock(**{"monotonic.side_effect": [100.0, 101.0, 120.0]}))
-    monkeypatch.setattr(socket, "create_connection", Mock(side_effect=ConnectionRefusedError))
-    monkeypatch.setattr(resolver, "DNS_WAIT_SECONDS", 60.0)
-    resolver.cache_address(NAME, "127.0.0.2")
-    with pytest.raises(socket.timeout):
+def test_ipv4_comes_before_dns64(network: Network, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(resolver, "STAGGER_SECONDS", 60.0)
+    network.addresses = [SYNTHESIZED, GOOD]
+    assert resolver.connect(NAME, 443, 20.0).address == GOOD
+    assert network.tried == [GOOD]
+
+
+@pytest.mark.parametrize("working", [GOOD, "2001:db8::1"])
+def test_silent_addresses_block_no_other(network: Network, working: str) -> None:
+    network.addresses, network.working = [*DEAD[:2], working], {working}
+    assert resolver.connect(NAME, 443, 20.0).address == working
+
+
+def test_a_short_timeout_is_shared_by_all_addresses(network: Network, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(resolver, "STAGGER_SECONDS", 60.0)
+    network.addresses = [DEAD[0], GOOD]
+    assert resolver.connect(NAME, 443, 4.0).address == GOOD
+
+
+def test_a_source_address_excludes_ipv6(network: Network) -> None:
+    network.addresses, network.working = [SYNTHESIZED, GOOD], {SYNTHESIZED, GOOD}
+    assert resolver.connect(NAME, 443, 20.0, "10.0.1.5").source == ("10.0.1.5", 0)
+    network.working, network.refusing = {SYNTHESIZED}, {GOOD}
+    with pytest.raises(ConnectionRefusedError):
+        resolver.connect(NAME, 443, 20.0, "10.0.1.5")
+
+
+def test_a_silent_fallback_does_not_delay_a_refusal(network: Network, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(resolver, "FALLBACK_SECONDS", 0.05)
+    network.addresses, network.refusing = [SYNTHESIZED, DEAD[0]], {DEAD[0]}
+    began = time.monotonic()
+    with pytest.raises(ConnectionRefusedError):
         resolver.connect(NAME, 443, 60.0)
-    question.join.assert_called_with(40.0)
+    assert time.monotonic() - began < 30
+
+
+def test_a_silent_cached_address_does_not_block_slow_dns(network: Network, monkeypatch: pytest.MonkeyPatch) -> None:
+    def slow(*arguments: Any, **more: Any) -> Any:
+        assert threading.current_thread().daemon  # a lookup that hangs must not keep the process alive
+        while not network.tried and not network.ended.wait(0.01):
+            pass
+        return network.resolve()
+
+    network.addresses = [GOOD]
+    monkeypatch.setattr(socket, "getaddrinfo", slow)
+    resolver.cache_address(NAME, DEAD[0])
+    assert resolver.connect(NAME, 443, 20.0).address == GOOD
+
+
+def test_the_cache_holds_the_other_addresses_too(network: Network) -> None:
+    network.addresses = [SYNTHESIZED, DEAD[0], GOOD, *DEAD[1:]]
+    resolver.resolve(NAME, 443)
+    resolver.cache_address(NAME, DEAD[0])
+    assert resolver.cached_addresses(NAME) == [DEAD[0], GOOD, *DEAD[1:3]]
+    network.addresses = []
+    assert resolver.connect(NAME, 443, 20.0).address == GOOD
+    with pytest.raises(ApiError, match="name resolution"):  # without TLS, a stale address could be anyone's
+        HttpClient(f"http://{NAME}", "the test").request("GET", "/", {}, b"", 20.0)
+
+
+def test_the_cache_replaces_a_dead_dns_answer(network: Network) -> None:
+    resolver.cache_address(NAME, GOOD)
+    network.addresses = DEAD[:1]
+    assert resolver.connect(NAME, 443, 20.0).address == GOOD
+
+
+@pytest.mark.parametrize("seconds", [0, 60])
+def test_a_failing_or_hanging_handshake_blocks_no_other_address(network: Network, seconds: int) -> None:
+    def handshake(plain: Any) -> Any:
+        if plain.address != GOOD:
+            network.ended.wait(seconds)
+            raise ConnectionResetError
+        return plain
+
+    network.addresses, network.working = [DEAD[0], GOOD], {DEAD[0], GOOD}
+    assert resolver.connect(NAME, 443, 20.0, handshake=handshake).address == GOOD
+
+
+def test_a_late_connection_is_closed(network: Network, monkeypatch: pytest.MonkeyPatch) -> None:
+    closed = threading.Event()
+
+    def connect(server: tuple[str, int], *more: Any) -> Mock:
+        network.ended.wait(0 if server[0] == GOOD else 60)
+        return Mock(close=closed.set)
+
+    network.addresses = [DEAD[0], GOOD]
+    monkeypatch.setattr(socket, "create_connection", connect)
+    resolver.connect(NAME, 443, 20.0)
+    assert not closed.is_set()
+    network.ended.set()
+    assert closed.wait(60)
+
+
+def test_the_probe_tries_every_address(network: Network, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("evernat.watcher.tcp_probe.CONNECT_SECONDS", 20.0)
+    network.addresses = [SYNTHESIZED, *DEAD, GOOD]
+    probe = TcpProbe(NAME, 443)
+    probe._resolve()
+    assert probe.is_reachable()
+
+
+@pytest.mark.parametrize("reply", [b"", b"HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n"])
+def test_a_repeated_request_avoids_an_address_that_only_connects(monkeypatch: pytest.MonkeyPatch, reply: bytes) -> None:
+    """The first request may still be waiting, as with hedging."""
+    monkeypatch.setattr(resolver, "OVERDUE_SECONDS", 0.0)
+    with socket.create_server(("127.0.0.2", 0)) as broken, ThreadPoolExecutor() as pool:
+        port = broken.getsockname()[1]
+        found = [(0, 0, 0, "", ("127.0.0.2", port))]
+        monkeypatch.setattr(socket, "getaddrinfo", for_the_name(lambda *arguments, **more: found))
+        monkeypatch.setattr(resolver, "STAGGER_SECONDS", 60.0)
+        first = pool.submit(HttpClient(f"http://{NAME}:{port}", "the test").request, "GET", "/", {}, b"", 60.0)
+        broken.settimeout(60)
+        with broken.accept()[0] as accepted, socket.create_server(("127.0.0.3", port)):
+            assert accepted.recv(1000)
+            if reply:
+                accepted.sendall(reply)
+                assert first.result().status == 502
+            found.append((0, 0, 0, "", ("127.0.0.3", port)))
+            with resolver.connect(NAME, port, 60.0) as connection:
+                assert connection.getpeername()[0] == "127.0.0.3"
 
 
 def test_a_name_without_an_answer_is_a_timeout(monkeypatch: pytest.MonkeyPatch) -> None:

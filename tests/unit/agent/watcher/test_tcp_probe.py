@@ -40,7 +40,7 @@ def test_the_way_is_open_while_something_listens() -> None:
 def test_a_name_service_that_hangs_does_not_hold_up_the_watcher(monkeypatch: pytest.MonkeyPatch) -> None:
     calls, has_begun = [], threading.Event()
 
-    def hang(*arguments: Any) -> list[Any]:
+    def hang(*arguments: Any, **more: Any) -> list[Any]:
         calls.append(arguments)
         has_begun.set()
         time.sleep(30)
@@ -60,6 +60,8 @@ def test_a_name_service_that_hangs_does_not_hold_up_the_watcher(monkeypatch: pyt
 
 
 def test_the_last_good_address_serves_until_the_name_service_answers(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(resolver, "_resolved", {})
+    monkeypatch.setattr("evernat.watcher.tcp_probe.CONNECT_SECONDS", 60.0)
     resolver.cache_address("ec2.example", "127.0.0.1")
     moved = [(socket.AF_INET, (f"127.0.0.{number}", 443)) for number in (2, 3, 4)]
     connect, now = Mock(side_effect=OSError("refused")), [100.0]
@@ -70,7 +72,9 @@ def test_the_last_good_address_serves_until_the_name_service_answers(monkeypatch
         way.refresh()
         way._thread.join()
         assert not way.is_reachable()
-    assert [each.args[:2] for each in connect.call_args_list] == [((f"127.0.0.{n}", 443), 0.5) for n in (1, 1, 2, 3)]
+    assert sorted(each.args[0] for each in connect.call_args_list) == [
+        (f"127.0.0.{n}", 443) for n in (1, 1, 1, 2, 3, 4)
+    ]
 
 
 @pytest.mark.parametrize(("found", "times"), [(socket.gaierror(), 2), ([(socket.AF_INET, ("127.0.0.1", 443))], 1)])

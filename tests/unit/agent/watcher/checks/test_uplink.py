@@ -386,7 +386,7 @@ def test_a_target_that_has_moved_is_not_lost(monkeypatch: pytest.MonkeyPatch) ->
 
         def resolve(way: TcpProbe) -> None:
             resolved.append(ports[0])
-            way._addresses = [("127.0.0.1", ports[0])]
+            way._addresses, way._port = ["127.0.0.1"], ports[0]
 
         monkeypatch.setattr(TcpProbe, "_resolve", resolve)
         way = TcpProbe("target.example", 443, lambda: now[0])
@@ -398,7 +398,7 @@ def test_a_target_that_has_moved_is_not_lost(monkeypatch: pytest.MonkeyPatch) ->
             return way.answers("127.0.0.1")
 
         assert round_of()
-        now[0] += 100.0
+        now[0] += 50.0
         assert round_of()
         assert len(resolved) == 1
         ports[0] = new.getsockname()[1]
