@@ -37,6 +37,7 @@ def network_of(snapshot: Snapshot, vpc_id: str) -> Network:
             interface_of(interface) for interface in snapshot.interfaces.values() if interface.vpc_id == vpc_id
         ),
         nat_gateways=tuple(nat_gateways.values()),
+        propagating=tuple(snapshot.propagating.items()),
     )
 
 

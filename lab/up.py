@@ -20,6 +20,7 @@ from lab.hosts.errors import HostError
 from lab.hosts.wait import wait_until
 from lab.lab import OUT, RUN, Lab, LabError, LabSettings
 from lab.pair import Pair
+from lab.profiles import PROFILES, Profile
 from lab.vpc.fabric import SERVER_ADDRESSES
 
 UP_LIMIT, DOWN_LIMIT = 300.0, 60.0  # seconds
@@ -49,12 +50,13 @@ def write_commands(lab: Lab) -> Path:
     return script
 
 
-def stay(settings: LabSettings) -> None:
+def stay(settings: LabSettings, profile: Profile) -> None:
     """Make a lab, say how to use it, and remove it when this process is told to end."""
     ended = threading.Event()
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda *_unused: ended.set())
     with Lab(settings) as lab:
+        lab.aws.settings.adopt(profile)
         Pair(lab).install()
         (lab.state / "pid").write_text(str(os.getpid()))
         operator = write_commands(lab)
@@ -104,6 +106,7 @@ def main() -> None:
     parser.add_argument(
         "--zones", type=int, choices=(1, 2, 3), default=1, help="availability zones with subnets and a client"
     )
+    parser.add_argument("--profile", choices=PROFILES, default="default", help="how AWS behaves; see lab/profiles.py")
     parser.add_argument("--detach", action="store_true", help="return when the lab is there; --down ends it")
     parser.add_argument("--down", action="store_true", help="end a lab that was detached")
     options = parser.parse_args()
@@ -111,10 +114,12 @@ def main() -> None:
         if options.down:
             down(options.name)
         elif options.detach:
-            zones = f"--zones={options.zones}"
-            detach(options.name, ["--name", options.name, "--release", options.release, zones])
+            zones, profile = f"--zones={options.zones}", f"--profile={options.profile}"
+            detach(options.name, ["--name", options.name, "--release", options.release, zones, profile])
         else:
-            stay(LabSettings(name=options.name, release=options.release, zones=options.zones))
+            stay(
+                LabSettings(name=options.name, release=options.release, zones=options.zones), PROFILES[options.profile]
+            )
     except (LabError, HostError) as error:
         sys.exit(f"lab/up: {error}")
 

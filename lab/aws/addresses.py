@@ -156,13 +156,13 @@ def associate(
     if not has_gateway(backend, eni.vpc_id):
         raise refusal("Gateway.NotAttached", f"Network {eni.vpc_id} is not attached to any internet gateway")
     is_there = eip.eni is eni and eip.private_ip == private_ip
-    if not is_there and not reassociate:
+    settings = world().settings
+    if not reassociate and (not is_there or settings.refuses_repeated_association):
         _check_unassociated(backend, eip, eni, private_ip)
     world().end_dry_run()
     if is_there:
         return str(eip.association_id)
     association_id = random_eip_association_id()
-    settings = world().settings
     delay = settings.reassign_delay if settings.association_delay is None and eip.eni is not None else 0.0
     world().take_effect(delay, partial(_put, backend, eip, eni, private_ip, association_id))
     return association_id
@@ -241,7 +241,8 @@ def _check_managed(eni: Any) -> None:
 
 def _check_unassociated(backend: Any, eip: Any, eni: Any, private_ip: str) -> None:
     if eip.eni is not None:
-        raise refusal("Resource.AlreadyAssociated", f"resource {eip.allocation_id} is already associated")
+        text = f"resource {eip.allocation_id} is already associated with associate-id {eip.association_id}"
+        raise refusal("Resource.AlreadyAssociated", text)
     if any(other.eni is eni and other.private_ip == private_ip for other in backend.addresses):
         raise refusal("Resource.AlreadyAssociated", f"resource {eni.id} is already associated with an address")
 

@@ -188,6 +188,8 @@ class Gateway:
 
     def _answer(self, request: Request, caller: Caller | None, denied: Denied | None, faults: list[Fault]) -> Reply:
         self._world.wait(self._world.settings.api_delay)
+        if request.service == "ec2" and not request.action.startswith(READING):
+            self._world.wait(self._world.settings.write_delay)
         suffer_before(self._world, faults, request.environ)
         for fault in faults:
             service = "s3" if request.is_signal else request.service

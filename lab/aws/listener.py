@@ -41,6 +41,7 @@ def _bound(host: str, port: int) -> socket.socket:
 
 class _Handler(MotoRequestHandler):
     protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True  # or a response's body can wait 40 ms for the delayed ACK of its headers
     server: Listener
 
     def log_request(self, code: Any = "-", size: Any = "-") -> None:

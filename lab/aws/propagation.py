@@ -5,13 +5,14 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from lab.aws.snapshot import Associations, RouteRecord, RouteTableRecord, Snapshot
 from lab.aws.world import World
 
 EARLY = 0.002  # seconds by which a timer may be early
+FLOW_GROUPS = 4  # their delays are spread evenly over the setting flow_spread
 
 
 @dataclass(frozen=True)
@@ -36,18 +37,25 @@ class Propagation:
         now, state = time.monotonic(), State(told.associations, told.route_tables)
         settings = self._world.settings
         delays = settings.association_delay or 0.0, settings.route_delay or 0.0
+        lags = [delays[0] + settings.flow_spread * group / (FLOW_GROUPS - 1) for group in range(FLOW_GROUPS)]
+        steps = {*delays, *lags, *(lag + settings.move_gap for lag in lags)}
         if not self._history or self._history[-1][1] != state:
+            has_moved = bool(self._history) and self._history[-1][1].associations != state.associations
             self._history.append((now, state))
-            for delay in {delay for delay in delays if delay > 0}:
+            for delay in (steps if has_moved else set(delays)) - {0.0}:
                 self._world.follow(delay, lambda: None)
         associations, tables = self._associations(now - delays[0]), self._route_tables(now - delays[1])
-        while len(self._history) > 1 and self._history[1][0] <= now - max(delays):
+        groups = [self._associations(now - lag, settings.move_gap) for lag in lags]
+        while len(self._history) > 1 and self._history[1][0] <= now - max(steps):
             self._history.pop(0)
-        return as_packets_see(told, associations, tables) if any(delays) else told
+        seen = as_packets_see(told, associations, tables) if any(delays) else told
+        return replace(seen, propagating=propagating(associations, groups))
 
-    def _associations(self, moment: float) -> Associations:
-        past = [state for since, state in self._history if since <= moment + EARLY]
-        return (past[-1] if past else self._history[0][1]).associations
+    def _associations(self, moment: float, age: float = 0.0) -> Associations:
+        """The associations at a moment, without those that were younger than `age`."""
+        first, last = (sum(since <= end + EARLY for since, _ in self._history[1:]) for end in (moment - age, moment))
+        states = [state.associations for _, state in self._history[first : last + 1]]
+        return {ip: place for ip, place in states[0].items() if all(each.get(ip) == place for each in states)}
 
     def _route_tables(self, moment: float) -> Mapping[str, RouteTableRecord]:
         """Each route table as it was then, or as it began if it is newer."""
@@ -57,6 +65,15 @@ class Propagation:
             if since <= moment + EARLY:
                 break
         return tables
+
+
+def propagating(associations: Associations, groups: Sequence[Associations]) -> dict[str, tuple[str | None, ...]]:
+    """Pure: the Elastic IPs for which a group of flows does not see `associations`, as in `Snapshot.propagating`."""
+    return {
+        public: tuple(group[public][1] if public in group else None for group in groups)
+        for public in sorted(set(associations).union(*groups))
+        if any(group.get(public) != associations.get(public) for group in groups)
+    }
 
 
 def as_packets_see(

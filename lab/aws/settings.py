@@ -8,6 +8,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 
+from lab.profiles import Profile
+
 ACCOUNT_ID = "123456789012"
 DEBIAN_OWNER_ID = "136693071363"
 DEBIAN_13_AMI = "ami-0d13deb13a0000013"
@@ -39,6 +41,7 @@ class AwsSettings:
     operator_secret: str | None = None  # None: every static key is the operator's, its signature unchecked
     credentials_lifetime: float = 6 * 3600.0  # of the role credentials that IMDS hands out
     api_delay: float = 0.0  # before each API call is carried out
+    write_delay: float = 0.0  # in addition, before each mutating EC2 call or its dry run
     attach_delay: float = 0.0  # from `attaching` to `attached`
     detach_delay: float = 0.0  # from `detaching` to `available`
     architectures: Sequence[str] = ("x86_64", "arm64")  # for which there are images
@@ -58,6 +61,8 @@ class AwsSettings:
     # the new state at once. None: as reassign_delay says, which delays what EC2 tells, too, and only what is moved.
     association_delay: float | None = None
     route_delay: float | None = None
+    flow_spread: float = 0.0  # each flow sees a changed association up to so much later than association_delay says
+    move_gap: float = 0.0  # from then on, the flow's packets are lost for so long
     nat_gateway_delay: float = 0.0  # from `pending` to `available`, and from `deleting` to `deleted`
     image_delay: float = 0.0  # from `pending` to `available` of an image, beyond what the copy of the disk needs
     pending_delay: float = 0.0  # from `pending` to `running`, beyond what the host needs to boot
@@ -90,6 +95,7 @@ class AwsSettings:
     # DisassociateAddress of an association that is over: "refused" with InvalidAssociationID.NotFound, as others have
     # seen it, or "ignored", as the reference has it ("if you perform the operation more than once ... no error").
     stale_association: str = "refused"
+    refuses_repeated_association: bool = False  # to the same private address, without AllowReassociation
     clock_skew: float = 0.0  # AWS's clock minus this machine's: Date headers, attach times, the age of a request
     credentials_expired: bool = False  # the roles' keys are over, and IMDS has no newer ones
     large_account: bool = True  # DescribeNetworkInterfaces is refused without pages and without one of some filters
@@ -107,6 +113,14 @@ class AwsSettings:
                 raise ValueError(f"{name} is {getattr(self, name)!r}, not one of {', '.join(modes)}")
         if not set(self.unseen) <= set(KINDS):
             raise ValueError(f"unseen is {self.unseen!r}, not a list out of {', '.join(KINDS)}")
+
+    def adopt(self, profile: Profile) -> None:
+        """Behave as the profile says from now on."""
+        self.refuses_repeated_association = profile.refuses_repeated_association
+        self.stale_association = "ignored" if profile.ignores_stale_disassociation else "refused"
+        self.write_delay = profile.write_seconds
+        self.move_gap = profile.move_gap_seconds
+        self.flow_spread = profile.flow_spread_seconds
 
     def now(self) -> datetime:
         """What AWS's clock shows."""

@@ -210,15 +210,47 @@ def public_addresses(network: Network) -> str:
     for private, address in public:
         lines.append(f"add element ip vpc public_of {{ {private} : {address} }}")
         lines.append(f"add element ip vpc private_of {{ {address} : {private} }}")
-    return "\n".join([*lines, ""])
+    lines += [f"flush chain ip vpc propagating_{chain}" for chain in ("in", "forward", "out")]
+    return "\n".join([*lines, *_propagating(network), ""])
+
+
+def _propagating(network: Network) -> Iterable[str]:
+    """Return the rules that override the maps while an Elastic IP's association propagates."""
+    mapped = {public: private for each in network.interfaces for private, public in each.public_ips}
+    for public, privates in network.propagating:
+        for group, private in enumerate(privates):
+            if private is None:
+                continue
+            for flows in _flow_group("dport", group, len(privates)):
+                yield f"add rule ip vpc propagating_in ip daddr {public} {flows} ip daddr set {private} return"
+            for flows in _flow_group("sport", group, len(privates)):
+                yield f"add rule ip vpc propagating_forward ip saddr {private} {flows} accept"
+                # Before every drop, because the private address may be changing from one Elastic IP to another.
+                yield f"insert rule ip vpc propagating_out ip saddr {private} {flows} ip saddr set {public} accept"
+        yield f"add rule ip vpc propagating_in ip daddr {public} drop"
+        if public in mapped:
+            yield f"add rule ip vpc propagating_out ip saddr {mapped[public]} drop"
+
+
+def _flow_group(port: str, group: int, groups: int) -> list[str]:
+    """Return the matches for a group of flows, by their port in the VPC. The first group has those without ports."""
+    by_port = f"meta l4proto {{ tcp, udp }} jhash th {port} mod {groups} seed 1 == {group}"
+    return [by_port] if group else [by_port, "meta l4proto != { tcp, udp }"]
 
 
 _CHAINS = f"""\
+  chain propagating_in {{
+  }}
+  chain propagating_forward {{
+  }}
+  chain propagating_out {{
+  }}
   chain before_tracking {{
     type filter hook prerouting priority raw; policy accept;
     iifname "lo" accept
     iifname "{INTERNET_DEVICE}" ip daddr @cidrs drop
     iifname "{INTERNET_DEVICE}" ip saddr @cidrs drop
+    iifname "{INTERNET_DEVICE}" jump propagating_in
     iifname "{INTERNET_DEVICE}" ip daddr set ip daddr map @private_of
     iifname "{INTERNET_DEVICE}" ip daddr != @cidrs drop
     ip saddr 0.0.0.0 udp dport {dhcp.SERVER_PORT} accept
@@ -232,6 +264,7 @@ _CHAINS = f"""\
   }}
   chain after_tracking {{
     type filter hook postrouting priority srcnat + 200; policy accept;
+    oifname "{INTERNET_DEVICE}" jump propagating_out
     oifname "{INTERNET_DEVICE}" ip saddr set ip saddr map @public_of
   }}
   chain to_router {{
@@ -273,6 +306,7 @@ def _crossing(interfaces: Iterable[Interface]) -> str:
         "    oifname @checked oifname . ip daddr != @own drop",
         # The gateway knows an interface by its own address: what comes un-NATed, or by another one, has no way out.
         f'    oifname "{INTERNET_DEVICE}" iifname . ip saddr != @own drop',
+        f'    oifname "{INTERNET_DEVICE}" jump propagating_forward',
         f'    oifname "{INTERNET_DEVICE}" ip saddr != @public_of drop',
         f'    oifname "{INTERNET_DEVICE}" accept',
         "    ct state established,related accept",

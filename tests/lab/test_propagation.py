@@ -4,15 +4,23 @@
 
 from __future__ import annotations
 
+import contextlib
+import os
+import select
 import threading
 import time
+from dataclasses import replace
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 from conformance import Account, account, refused
+from vpc_helpers import ELASTIC, HOST_A, HOST_B, NETWORK, Echo, ask, udp, with_pair
 
-from lab.aws import Hooks
+from lab.aws import AwsSettings, Hooks, propagation
 from lab.aws.snapshot import Snapshot
+from lab.profiles import PROFILES
+from lab.vpc.fabric import SERVER_ADDRESSES, Fabric
 
 SHORT, LONG = 0.3, 2.0
 NEVER = 600.0  # longer than a test
@@ -140,3 +148,55 @@ def test_a_change_that_is_taken_back_never_lasts() -> None:
         watcher.wait("address", service.old)
         time.sleep(SHORT)
         assert ("address", service.new) not in watcher.seen
+
+
+def test_each_group_of_flows_moves_in_its_own_time_with_a_gap(monkeypatch: pytest.MonkeyPatch) -> None:
+    now, place, timers = 0.0, ("eni-a", "a"), []
+    monkeypatch.setattr(propagation, "time", SimpleNamespace(monotonic=lambda: now))
+    settings = AwsSettings(association_delay=1.0, flow_spread=6.0, move_gap=3.0)
+    world: Any = SimpleNamespace(settings=settings, follow=lambda delay, _change: timers.append(now + delay))
+    packets = propagation.Propagation(world, lambda: Snapshot(associations={ELASTIC: place}))
+    packets.take()
+    now, place, timers = 100.0, ("eni-b", "b"), []
+    assert not packets.take().propagating
+    seen = {}
+    for now in sorted(timers):
+        seen[now - 100] = "".join(private or "-" for private in packets.take().propagating.get(ELASTIC, ()))
+    assert seen == {1: "-aaa", 3: "--aa", 4: "b-aa", 5: "b--a", 6: "bb-a", 7: "bb--", 8: "bbb-", 10: ""}
+
+
+@pytest.mark.root
+def test_a_propagating_address_carries_each_flow_through_one_host_or_none() -> None:
+    old, new, server = HOST_A.private_ips[0], HOST_B.private_ips[0], SERVER_ADDRESSES[0]
+    public, ports = HOST_B.public_ips[0][1], range(40000, 40064, 2)
+    moved = NETWORK.with_interface(replace(HOST_A, public_ips=()))
+
+    def answered(host: str) -> set[int]:
+        with contextlib.ExitStack() as stack:
+            flows = [stack.enter_context(udp(fabric.namespace(host), port=port)) for port in ports]
+            for flow in flows:
+                flow.sendto(b"?", (server, 7))
+            ask(fabric.namespace("client"), server)  # the server responds in order
+            return {flow.getsockname()[1] for flow in select.select(flows, [], [], 0)[0]}
+
+    with Fabric(f"propagation{os.getpid()}") as fabric, Echo(fabric.internet_netns, server) as echo:
+        with_pair(fabric)
+        fabric.apply(replace(moved, propagating=((public, (new, None, old, old)),)))
+        late, early = answered("a"), answered("b")
+        assert late
+        assert early
+        assert not late & early
+        assert echo.peers.count(public) == len(late | early) < len(ports)
+        fabric.apply(moved)
+        assert (answered("a"), answered("b")) == (set(), set(ports))
+
+
+def test_the_adverse_profile_delays_and_refuses_a_repeated_association() -> None:
+    watcher = Watcher()
+    with account(watcher) as aws:
+        service = Service(aws, watcher)
+        association = service.associate(service.old, AllowReassociation=False)
+        aws.aws.settings.adopt(PROFILES["adverse"])
+        with refused("Resource.AlreadyAssociated", association):
+            service.associate(service.old, AllowReassociation=False)
+        assert aws.aws.calls.since()[-1].duration >= PROFILES["adverse"].write_seconds
