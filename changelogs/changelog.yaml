@@ -367,3 +367,10 @@ releases:
     - tls.yml
     - unreachable.yml
     release_date: '2026-12-30'
+  0.6.0:
+    changes:
+      release_summary: Failovers and switchovers are evaluated by the clients' traffic,
+        and replication keeps up under load.
+    fragments:
+    - 0.6.0.yml
+    release_date: '2026-12-31'

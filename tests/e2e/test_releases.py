@@ -24,7 +24,7 @@ from lab.cluster import wait_for
 from lab.lab import QUICK_DELAYS, Delays, Lab, LabSettings
 from lab.operator import PlaybookRun
 from lab.pair import Pair
-from lab.released import RELEASES, WITH_SERVICES, WITH_SINGLE_AZ_ELASTIC_IP, also_typed, unpack
+from lab.released import RELEASES, WITH_NAT64, WITH_SERVICES, WITH_SINGLE_AZ_ELASTIC_IP, also_typed, unpack
 from lab.services import Services
 from plugins.module_utils._traffic.record import Record
 
@@ -38,7 +38,7 @@ OWN = {
     "cluster_fencing": "aws",
     "cluster_path_targets": ["checkip.amazonaws.com:443"],
 }
-SETTINGS = dict(zip(RELEASES, (OWN, {**OWN, "router_firewall": "iptables"}, SOON, SOON, SOON), strict=True))
+SETTINGS = dict(zip(RELEASES, (OWN, {**OWN, "router_firewall": "iptables"}, SOON, SOON, SOON, SOON), strict=True))
 WITHOUT_EGRESS_FILTER = "3a49e224"  # the last such release
 OTHERS_RULE = "-A INPUT -s 203.0.113.1/32 -j DROP"
 MOVE_LIMIT = 120.0  # seconds
@@ -186,11 +186,13 @@ def test_one_run_can_upgrade_and_enable_the_egress_filter(tmp_path: Path) -> Non
 )
 def test_site_takes_over_a_host_per_zone_without_a_lost_packet(commit: str, zones: int, tmp_path: Path) -> None:
     delays = Delays(api=0.05, association=1.0, route=1.0)
-    with Lab(LabSettings(name=lab_name(f"releasezones{zones}"), zones=zones, delays=delays)) as lab:
+    has_nat64 = zones == 1 and commit in WITH_NAT64  # then an IPv6-only client sends traffic too
+    with Lab(LabSettings(name=lab_name(f"releasezones{zones}"), zones=zones, delays=delays, ipv6=has_nat64)) as lab:
         lab.aws.settings.unseen = ("instance-profile",)
         pair = Pair(lab)
         topology = {"provision_failover": "elastic_ip"} if zones == 1 else also_typed(lab.account)
-        pair.set_variables({**topology, **SOON, "router_firewall": "nftables"})
+        nat64 = {"provision_nat64": True} if has_nat64 else {}
+        pair.set_variables({**topology, **nat64, **SOON, "router_firewall": "nftables"})
         build(commit, pair, tmp_path)
         services = Services(pair)
         services.wait_settled()

@@ -61,7 +61,12 @@ def test_only_what_is_meant_is_changed(sites: tuple[Site, Site], release: str, h
     old.provision(**wanted)
     mark = new.aws.calls.mark()
     new.provision(**wanted)
-    meant = {"3215b85": MEANT if has_services else WITH_SHARED_INTERFACE, "3a49e224": MEANT, "4feba8cc": MEANT}
+    meant = {
+        "3215b85": MEANT if has_services else WITH_SHARED_INTERFACE,
+        "3a49e224": MEANT,
+        "4feba8cc": MEANT,
+        "62b59f99": [],
+    }
     assert sorted(new.writes(mark)) == meant[release]
     mark = new.aws.calls.mark()
     new.provision(**wanted)

@@ -1,0 +1,36 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test that this version takes over the Terraform state of the latest release, in each topology."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from deployment import deployment
+
+from lab.released import RELEASES
+
+pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
+
+
+def test_the_upgrade_changes_no_address_route_or_instance(tmp_path: Path) -> None:
+    with deployment(tmp_path) as root:
+        net = root.create_network()
+        root.use_module(RELEASES[-1])
+        root.write(
+            zonal={"name": "zonal", "zones": net.zones("ab")},
+            single={"name": "single", "zones": {"a": net.zone(2)}, "failover": "elastic_ip"},
+            floating={"name": "floating", "zones": {"a": net.zone(3)}},
+        )
+        root.apply()
+        routes, groups = root.routes(), root.aws.groups()
+
+        root.use_module()
+        plan = root.plan(refresh=True)
+        assert plan.destructive() == set()
+        assert plan.of("aws_route", "aws_network_interface", "aws_eip", "aws_eip_association") == {}
+        root.apply()
+        assert (root.routes(), root.aws.groups()) == (routes, groups)
+        plan = root.plan(refresh=True)
+        assert (plan.errors, plan.warnings, plan.actions) == ([], [], {})
