@@ -106,6 +106,10 @@ class Facts:
         """Return whether a node had all `parts` throughout a period."""
         return any(live.start <= span.start and span.end <= live.end for live in self.live(host, surely, parts))
 
+    def gaps(self, outages: Sequence[Event]) -> list[Event]:
+        """Return the outages of a client that the emulator's profile explains. A floating ENI has none."""
+        return []
+
     def host_calls(self) -> list[Event]:
         """Return the nodes' EC2 calls."""
         return [event for event in self.of("call", service="ec2") if event["host"] != "operator"]
@@ -315,6 +319,8 @@ def client_outages(facts: Facts, bound: float, owed: bool, **of: str) -> Iterato
 
 def _losses(facts: Facts, client: Event, outages: Sequence[Event], bound: float, owed: bool) -> Iterator[str]:
     """Report a client's excess downtime, lost packets, broken connections (if `owed`) and changes of egress IP."""
+    gaps = facts.gaps(outages)
+    outages, lost = [each for each in outages if each not in gaps], client["lost"] - sum(each["lost"] for each in gaps)
     found = [
         Span(event["began"], event["ended"] if event["ended"] is not None else client["ended"]) for event in outages
     ]
@@ -328,10 +334,9 @@ def _losses(facts: Facts, client: Event, outages: Sequence[Event], bound: float,
     allowed = facts.expect.get("outages")
     if allowed is not None and len(apart(felt)) > allowed:
         yield f"the client lost the internet {len(apart(felt))} times, not {allowed}: {_spans(facts, felt)}"
-    if not bound and client["lost"] > facts.expect["lost"]:
+    if not bound and lost > facts.expect["lost"]:
         yield (
-            f"{client['lost']} of {client['sent']} packets were lost, of at most {facts.expect['lost']}: "
-            f"{_spans(facts, found)}"
+            f"{lost} of {client['sent']} packets were lost, of at most {facts.expect['lost']}: {_spans(facts, found)}"
         )
     open_end = [event for event in outages if event["ended"] is None]
     if open_end:
@@ -339,7 +344,8 @@ def _losses(facts: Facts, client: Event, outages: Sequence[Event], bound: float,
     if owed and client["survived"] < client["flows"]:
         dead = client["flows"] - client["survived"]
         yield f"{dead} of {client['flows']} connections died: {', '.join(client['died'])}"
-    if client["egress"] != [client["elastic_ip"]]:
+    bypasses = len([each for each in facts.of("inject", do="route_moved_away") if each["options"]["to"] == "gateway"])
+    if client["elastic_ip"] not in client["egress"] or len(client["egress"]) > 1 + bypasses:
         yield f"servers saw the client as {client['egress']}, not as {client['elastic_ip']} alone"
 
 

@@ -395,6 +395,17 @@ C8-maintenance-forgotten:
     - advice: {at: standby, until: flowing}
   expect: {moves: 1, holder: peer, outage: fault + detection + move}
 
+# Without contact to its peer, the active node would otherwise treat either change as an interrupted failover.
+C8-no-writes-in-maintenance:
+  title: In maintenance mode and without the standby, an operator frees the Elastic IP and changes the route
+  skip: {eni: *eip_calls, multi_az: *active}
+  steps:
+    - maintenance: {for: 6, and_next: true}
+    - isolate: {at: standby, for: 6, and_next: true}
+    - eip_off: {for: 20}
+    - route_moved: {for: 20}
+  expect: {moves: 0, outage: fault, flows: any, calls: 100}
+
 C8-restart-in-maintenance:
   title: Pacemaker restarts on the active node in maintenance mode
   steps:
@@ -518,6 +529,29 @@ N5-path-lost:
     - path_health: {holddown: 5, until: path_known, and_next: true}
     - isolate: {at: holder, partners: [internet], links: secondary, for: 40, until: flowing}
   expect: {moves: 1, holder: peer, outage: 14 + move, log: [only the peer reaches the internet]}
+
+N5-path-lost-by-default:
+  title: The active node's NAT ENI loses internet access, and no path targets are configured
+  steps:
+    - isolate: {at: holder, partners: [internet, api], links: secondary, for: 75}
+  expect: {moves: 1, holder: peer, outage: &one_minute "50", outages: 1}  # the checker adds 10 s
+
+# The case outlasts cluster_home_after.
+N5-path-lost-without-failback:
+  title: The preferred node's NAT ENI stays without internet access, and the traffic does not fail back
+  skip: {eni: &no_failback "A floating ENI has no preferred node, so it does not fail back.", multi_az: *active}
+  steps:
+    - isolate: {at: holder, partners: [internet, api], links: secondary, for: 400}
+  expect: {moves: 1, holder: peer, outage: *one_minute, outages: 1}
+
+N5-target-without-path:
+  title: The NAT ENI of a switchover's target has no internet access, and the clients end on the source
+  skip: {eni: *no_overlap, multi_az: *active}
+  steps:
+    - isolate: {at: standby, partners: [internet, api], links: secondary, and_next: true}
+    - planned_move: {fails: true, until: idle, and_next: true}
+    - wait: {for: 10, until: flowing, within: 10}
+  expect: {moves: at most 2, holder: same, outage: 30 + move, outages: 1, calls: 100}
 
 N5-path-lost-again:
   title: The active node loses internet access, and so does its successor during the hold-down
@@ -665,6 +699,22 @@ A2-associate-denied-at-planned-move:
     - planned_move: {fails: true, for: 5, until: idle}
   expect: {moves: 0, log: [UnauthorizedOperation]}
 
+A2-routes-down-at-planned-move:
+  title: ReplaceRoute is unavailable during a switchover, and the clients end on the source
+  skip: {eni: *eip_calls}
+  steps:
+    - api: {at: both, what: unavailable, action: ReplaceRoute, dry_runs: false, and_next: true}
+    - planned_move: {fails: true, for: 5, until: idle, within: 200}
+  expect: {moves: at most 2, holder: same, outage: move, calls: 150}
+
+A3-tags-throttled-at-takeover:
+  title: EC2 throttles every CreateTags call, and the active node loses power
+  skip: {eni: *no_lease}
+  steps:
+    - api: {at: both, what: throttle, action: CreateTags, and_next: true}
+    - power_cut: {at: holder, for: 1, until: flowing}
+  expect: {moves: 1, holder: peer, outage: *one_minute, calls: 150}
+
 A3-throttled:
   title: EC2 throttles every call
   steps:
@@ -712,6 +762,15 @@ A6-stale-reads:
     - power_cut: {at: holder, for: 1, until: flowing}
   expect: {moves: 1, holder: peer, outage: detection + move + 7}
   eni: {vary: {value: [5.0]}, expect: {outage: detection + move + 30, calls: 150}}
+
+A6-very-stale-reads:
+  title: EC2 reads lag by more than the lease's duration, and the active node loses power
+  skip: {eni: *no_lease, multi_az: *active}
+  vary: {value: [20.0, 90.0]}
+  steps:
+    - setting: {name: stale_reads, for: 1, and_next: true}
+    - power_cut: {at: holder, for: 1, until: flowing}
+  expect: {moves: 1, holder: peer, outage: *one_minute, calls: 150}
 
 A7-garbled-answers:
   title: EC2 responds to the reads of a failover with invalid XML
@@ -807,6 +866,14 @@ I1-imds-down:
   steps:
     - imds: {at: both, for: 15}
   expect: {moves: 0}
+
+I1-imds-down-at-takeover:
+  title: The standby's instance metadata service fails, and the active node loses power
+  vary: {what: [unavailable, hang]}
+  steps:
+    - imds: {at: standby, for: 5, and_next: true}
+    - power_cut: {at: holder, for: 1, until: flowing}
+  expect: {moves: 1, holder: peer, outage: detection + move}
 
 I2-credentials-over:
   title: The role's credentials expire, and are not renewed
@@ -1216,7 +1283,7 @@ Z3-zones-lossy:
 
 Z4-paused-goes-home:
   title: The preferred instance pauses, and its traffic later fails back
-  skip: {eni: &no_failback "A floating ENI has no preferred node, so it does not fail back."}
+  skip: {eni: *no_failback}
   steps:
     - pause: {at: holder, for: 5, until: moved}
     - goes_home: {until: home, within: 120}
@@ -1257,6 +1324,39 @@ Z5-route-moved:
     - route_moved: {for: 15}
   expect: {moves: 0, writes: [ReplaceRoute]}
 
+# The gateway has another public address, so the connections break.
+Z5-gateway-route-at-planned-move:
+  title: An operator's route to a NAT gateway survives a switchover
+  skip: {eni: *eip_calls}
+  steps:
+    - route_moved_away: {to: gateway, stays: true, for: 2, and_next: true}
+    - standby_mode: {at: holder, for: 20, until: moved}
+  expect: {moves: 1, holder: peer, outage: move, flows: any}
+
+Z5-gateway-route-at-takeover:
+  title: An operator's route to a NAT gateway survives a failover
+  skip: {eni: *eip_calls}
+  steps:
+    - route_moved_away: {to: gateway, stays: true, for: 2, and_next: true}
+    - power_cut: {at: holder, for: 20, until: moved}
+  expect: {moves: 1, holder: peer, outage: move, flows: any}
+
+Z5-gateway-route-repaired:
+  title: With cluster_repair_drift, the active node takes its route back from a NAT gateway
+  skip: {eni: *eip_calls}
+  steps:
+    - parameter: {resource: watch, name: repair_drift, value: route, for: 5, and_next: true}
+    - route_moved_away: {to: gateway, stays: false, for: 35}
+  expect: {moves: 0, outage: move, flows: any, writes: [ReplaceRoute]}
+
+Z5-blackhole-route-at-takeover:
+  title: A failover takes a route whose foreign target is dead
+  skip: {eni: *eip_calls}
+  steps:
+    - route_moved_away: {to: blackhole, stays: false, and_next: true}
+    - power_cut: {at: holder, for: 1, until: flowing}
+  expect: {moves: 1, holder: peer, outage: detection + move}
+
 Z6-routes-fail:
   title: A failover moves the Elastic IP, and ReplaceRoute fails three times
   skip: {eni: *eip_calls}
@@ -1283,6 +1383,14 @@ Z7-goes-home:
     - power_cut: {at: holder, for: 1, until: flowing}
     - goes_home: {until: home, within: 120}
   expect: {moves: 2, holder: same, outage: detection + move}
+
+Z7-goes-home-by-default:
+  title: The preferred node loses power, and its traffic fails back after the default delay
+  skip: {eni: *no_failback, multi_az: "Z7-goes-home tests the same failback with a shorter delay."}
+  steps:
+    - power_cut: {at: holder, for: 1, until: flowing}
+    - wait: {until: home, within: 420}
+  expect: {moves: 2, holder: same, outage: detection + move, outages: 1}
 
 Z7-new-host-power-cut:
   title: The target of a switchover loses power while both nodes forward

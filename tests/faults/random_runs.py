@@ -39,6 +39,7 @@ class Kind:
     outage: tuple[str | float, ...] = ()
     flows: str = "all"
     never_during: str = ""  # a second fault that it would aggravate
+    writes: tuple[str, ...] = ()  # EC2 writes that are allowed without a move
 
 
 HOLDER, STANDBY, BOTH, NOBODY = ("holder",), ("standby",), ("both",), (None,)
@@ -100,7 +101,8 @@ OF_SERVICES = Deck(
         Kind("partition", NOBODY, 0.5, 10, {"way": ("both", "from holder", "from standby")}),
         Kind("isolate", HOLDER, 4, 10, moves=1, outage=("fault", *LOST)),
         Kind("planned_move", NOBODY, 1, 3, moves=1, outage=("move",)),
-        Kind("route_moved", NOBODY, 2, 8, never_during="partition"),  # the traffic then crosses AZs
+        # The traffic then crosses AZs. The active node may restore the route, as after an interrupted failover.
+        Kind("route_moved", NOBODY, 2, 8, never_during="partition", writes=("ReplaceRoute",)),
         Kind("sysctl", HOLDER, 7, 9, {"values": ({"ipv4/ip_forward": 0},)}, outage=("monitor",)),
         Kind("rules_flushed", HOLDER, 7, 9, outage=("monitor",), flows="any"),
     ),
@@ -141,7 +143,12 @@ def _draw(dice: random.Random, name: str, deck: Deck) -> Case:
         steps = [_step(dice, second, None, and_next=True), _step(dice, main, None)]
         outage = (*main.outage, "fault", "retry", "move") if main.outage else ()
     expect = Expect(
-        most_moves=main.moves, holder="any" if main.moves else "same", outage=outage, flows=main.flows, calls=CALLS
+        most_moves=main.moves,
+        holder="any" if main.moves else "same",
+        outage=outage,
+        flows=main.flows,
+        writes=main.writes,
+        calls=CALLS,
     )
     return _case(name, deck, steps, expect)
 

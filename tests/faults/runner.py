@@ -36,6 +36,7 @@ from stage import CONNECTIONS, NAT64_ON, Stage, StageError, build
 from lab.hosts.errors import HostError
 from lab.lab import OUT, LabError
 from lab.operator import PlaybookFailed
+from lab.profiles import PROFILES
 from lab.vpc.fabric import FabricError
 from lab.vpc.traffic import TrafficError
 
@@ -102,7 +103,9 @@ def _play_on_a_pair(play: Callable[..., None], played: list[Result], options: ar
     try:
         zones = options.hosts if options.topology == MULTI_AZ else 1
         make = build if options.topology == ENI else functools.partial(services.stage.build, zones=zones)
-        with make(options.name, options.variant, options.release, options.extra_vars) as stage:
+        with make(
+            options.name, options.variant, options.release, options.extra_vars, PROFILES[options.profile]
+        ) as stage:
             stage.answer_late(options.old_answers)
             stage.connections = options.connections
             stage.settings = _settings(options)
@@ -166,6 +169,7 @@ def _settings(options: argparse.Namespace) -> dict[str, object]:
         "topology": options.topology,
         "fencing": options.variant,
         "release": options.release,
+        "profile": options.profile,
         "seed": options.seed if options.random else None,
         "old_answers": options.old_answers or None,
         "connections": None if options.connections == CONNECTIONS else options.connections,
@@ -294,7 +298,7 @@ def _shrink(stage: Stage, faults: Sequence[Case], options: argparse.Namespace) -
     size = shrink(len(faults), fails)
     last = options.after + len(faults)
     print(f"seed {options.seed}: the check failed after fault {last}. The last {size} of the {len(faults)} are enough:")
-    kind = f"--topology {options.topology} --hosts {options.hosts} "
+    kind = f"--topology {options.topology} --hosts {options.hosts} --profile {options.profile} "
     print(f"    tests/faults/run {kind}--seed {options.seed} --random {last} --after {last - size}")
     for case in faults[-size:]:
         print(f"    {case.id}: {case.title}")
@@ -339,6 +343,7 @@ def _options(arguments: Sequence[str] | None) -> argparse.Namespace:
         "--sweep", type=float, nargs=3, metavar=("FIRST", "LAST", "STEP"),
         help="each case once for each length of its first step that lasts, in seconds: 2 8 0.1",
     )  # fmt: skip
+    parser.add_argument("--profile", choices=PROFILES, default="default", help="how AWS behaves; see lab/profiles.py")
     parser.add_argument("--keep-going", action="store_true", help="go on after a violation")
     parser.add_argument(
         "--forget", action="store_true", help="clean up failed actions at once, instead of waiting for their end (60 s)"

@@ -27,6 +27,7 @@ from lab.cluster import Stays, wait_for
 from lab.hosts.errors import HostError, HostTimeout
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import SOUND_FOR, Pair
+from lab.profiles import Profile
 from lab.vpc.traffic import Traffic, TrafficError, TrafficSettings
 from plugins.module_utils._traffic.record import Record
 from plugins.module_utils._traffic.waiting import RESUME_MARGIN_SECONDS, recovery_timeout
@@ -270,9 +271,10 @@ class Stage:
 
 
 @contextmanager
-def build(name: str, fencing: str, release: str, extra_vars: Sequence[str] = ()) -> Iterator[Stage]:
+def build(name: str, fencing: str, release: str, extra_vars: Sequence[str], profile: Profile) -> Iterator[Stage]:
     """Deploy a cluster with a floating ENI in a new lab, and remove everything at the end."""
     with Lab(LabSettings(name=name, release=release, delays=QUICK_DELAYS, ipv6=NAT64_ON in extra_vars)) as lab:
+        lab.aws.settings.adopt(profile)
         pair = Pair(lab)
         pair.install()
         pair.set_variables({"provision_eni_ip": FLOATING_ADDRESS})  # cases use it in rules and packets
@@ -295,7 +297,8 @@ def as_arguments(*extra_vars: str) -> tuple[str, ...]:
 def timing(pair: Pair) -> Timing:
     """Read the timing from Corosync's configuration, the CIB and the lab's delays."""
     spans, timeouts = timing_of(*files(pair, pair.holder))
-    spans |= {"move": pair.lab.settings.delays.injected_ms / 1000, "boot": BOOT_SECONDS}
+    writes = 2 * pair.lab.aws.settings.write_delay  # detach and attach
+    spans |= {"move": pair.lab.settings.delays.injected_ms / 1000 + writes, "boot": BOOT_SECONDS}
     return Timing(spans, timeouts)
 
 

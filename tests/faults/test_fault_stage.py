@@ -29,6 +29,7 @@ from stage import Stage
 
 from lab.account import FLOATING_ADDRESS
 from lab.aws.calls import CallLog
+from lab.aws.settings import AwsSettings
 from lab.aws.snapshot import AttachmentRecord, InterfaceRecord
 from lab.cluster import ClusterState
 from lab.hosts.errors import HostError
@@ -91,7 +92,7 @@ class PretendedLab:
         self.account = SimpleNamespace(zones=[SimpleNamespace(client="client", clients=["client"], ipv6=None)])
         self.settings = SimpleNamespace(delays=QUICK_DELAYS)
         self.aws = SimpleNamespace(
-            settings=SimpleNamespace(stale_reads=0.0),
+            settings=AwsSettings(),
             calls=CallLog(),
             credentials=lambda key: {"SecretAccessKey": f"secret of {key}", "Token": f"token of {key}"},
         )
@@ -289,7 +290,7 @@ def command(pair: PretendedPair, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     """The command on the pair that pretends, with one case."""
 
     @contextmanager
-    def built(name: str, variant: str, release: str, extra_vars: list[str]) -> Iterator[Stage]:
+    def built(name: str, variant: str, release: str, extra_vars: list[str], profile: object) -> Iterator[Stage]:
         yield Stage(pair, variant)
 
     monkeypatch.setattr(runner, "build", built)
@@ -345,7 +346,9 @@ def test_several_pairs_share_the_cases(
 def test_a_pair_that_cannot_be_built_fails_the_command(
     command: Callable[..., int], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def built(name: str, variant: str, release: str, extra_vars: list[str]) -> AbstractContextManager[Stage]:
+    def built(
+        name: str, variant: str, release: str, extra_vars: list[str], profile: object
+    ) -> AbstractContextManager[Stage]:
         raise LabError("no room")
 
     monkeypatch.setattr(runner, "build", built)

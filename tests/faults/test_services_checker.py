@@ -9,6 +9,7 @@ from typing import Any
 
 import histories
 import pytest
+import random_runs
 import results
 from case import Expect
 from histories import FAULT, HEALED, OVER, STEADY, A, B, call, changed, whole, without
@@ -352,3 +353,31 @@ def test_the_downtime_limit_grows_with_the_injected_latency() -> None:
     events = keep(Expect(outage=("slow_calls",)), "api")
     slow = [{**each, "options": {"what": "latency", "seconds": 7}} for each in events]
     assert checker.outage_bound(checker.Facts(slow)) == 8 * 7 + 10
+
+
+@pytest.mark.parametrize(
+    ("gap", "outages", "passes"),
+    [
+        (1.0, [("nat-a", 13.0, 14.0)], True),
+        (0.0, [("nat-a", 13.0, 13.1)], False),
+        (1.0, [("nat-a", 13.0, 14.6)], False),
+        (1.0, [("nat-a", 10.5, 11.5)], False),
+        (1.0, [("nat-a", 15.5, 16.5)], False),
+        (1.0, [("nat-b", 13.0, 14.0)], False),
+        (1.0, [("nat-a", 12.0, 13.0), ("nat-a", 14.0, 15.0)], False),
+    ],
+    ids=["the gap", "default profile", "too long", "too early", "too late", "another egress IP", "twice"],
+)
+def test_a_move_may_cost_only_the_gap_of_the_profile(gap, outages, passes):
+    events = without(takeover(replace(TAKEOVER, outage=())), "outage")
+    events = changed(events, "run", spans={**events[0]["spans"], "propagation": 3.0, "gap": gap})
+    lost = [{**histories.outage(began, ended, 50), "service": name} for name, began, ended in outages]
+    assert set(broken(whole([*events, *lost]))) == (set() if passes else {"I2"})
+
+
+def test_the_active_node_may_restore_a_route_that_a_random_fault_moved():
+    cases = random_runs.plan(1, 200, random_runs.OF_ONE_ADDRESS)
+    expect = next(case for case in cases if case.steps[-1].do == "route_moved").expect["off"]
+    repair = [route(A, 10.1, B), call(A, 12.0, "ReplaceRoute", RouteTableId=f"rtb-{A}"), route(A, 12.02, A)]
+    assert broken(whole([*keep(expect, "route_moved"), *repair])) == {}
+    assert set(broken(whole([*keep(replace(expect, writes=()), "route_moved"), *repair]))) == {"I6"}

@@ -5,18 +5,24 @@
 from __future__ import annotations
 
 import time
+import xml.etree.ElementTree as ET
 from collections.abc import Iterator
+from contextlib import ExitStack
 from typing import TYPE_CHECKING, Literal, cast
 
 from scene import Scene
 
 from injectors.registry import injector
+from lab.cluster import wait_for
 from lab.lab import LabError
+from lab.vpc.rules import EVERYWHERE
 
 if TYPE_CHECKING:
     from services.scene import Service, ServicesScene
 
 HOME_SECONDS = 5
+GATEWAY_SECONDS = 30.0
+ROUTE_SECONDS = 3.0  # until packets follow a changed route
 
 
 @injector
@@ -92,6 +98,45 @@ def route_moved(scene: Scene) -> Iterator[None]:
 
 
 @injector
+def route_moved_away(scene: Scene, *, to: Literal["gateway", "blackhole"], stays: bool) -> Iterator[None]:
+    """Point the clients' default route at a NAT gateway or an unattached ENI, and at the active node at the end.
+
+    stays: whether the cluster must leave the route alone, or must take it. Raise LabError if it does otherwise.
+    """
+    ec2, service, table = scene.lab.ec2, _service(scene), scene.zone.private_route_table_id
+    with ExitStack() as cleanup:
+        if to == "gateway":
+            key, target = "NatGatewayId", _nat_gateway(scene, cleanup)
+        else:
+            key = "NetworkInterfaceId"
+            target = ec2.create_network_interface(SubnetId=scene.zone.public_subnet_id)["NetworkInterface"][key]
+            cleanup.callback(ec2.delete_network_interface, NetworkInterfaceId=target)
+        ec2.replace_route(RouteTableId=table, DestinationCidrBlock=EVERYWHERE, **{key: target})
+        cleanup.callback(time.sleep, ROUTE_SECONDS)
+        cleanup.callback(lambda: service.route(ec2, scene.standby if scene.is_moved() else scene.holder))
+        yield
+        if any(route.target_id == target for route in scene.lab.aws.snapshot().route_tables[table].routes) != stays:
+            raise LabError(f"the cluster {'took' if stays else 'did not take'} the default route from {target}")
+
+
+def _nat_gateway(scene: Scene, cleanup: ExitStack) -> str:
+    """Create a NAT gateway in the holder's AZ, and return its ID when it is available."""
+    ec2 = scene.lab.ec2
+    allocation = ec2.allocate_address()["AllocationId"]
+    cleanup.callback(ec2.release_address, AllocationId=allocation)
+    created = ec2.create_nat_gateway(SubnetId=scene.zone.public_subnet_id, AllocationId=allocation)
+    gateway: str = created["NatGateway"]["NatGatewayId"]
+
+    def state() -> str:
+        return scene.lab.aws.snapshot().nat_gateways[gateway].state
+
+    cleanup.callback(wait_for, f"{gateway} is deleted", lambda: state() == "deleted", GATEWAY_SECONDS, state)
+    cleanup.callback(ec2.delete_nat_gateway, NatGatewayId=gateway)
+    wait_for(f"{gateway} is available", lambda: state() == "available", GATEWAY_SECONDS, state)
+    return gateway
+
+
+@injector
 def probes_lost(scene: Scene) -> Iterator[None]:
     """Drop the standby's replies to the holder's probes of the egress IP. Its primary address still replies."""
     address = _service(scene).places[scene.standby].address
@@ -109,14 +154,15 @@ def _service(scene: Scene) -> Service:
 
 @injector
 def goes_home(scene: Scene) -> Iterator[None]:
-    """Enable automatic failback with a short delay until the end."""
+    """Shorten the delay of automatic failback until the end."""
     names = [service.name for service in cast("ServicesScene", scene).services]  # also their preferred nodes
     ids = [f"watch-{name}-on-{name}-home_after" for name in names]
+    before = ET.fromstring(scene.pair.run(scene.standby, "cibadmin", "--query", "--xpath", f"//*[@id='{ids[0]}']"))
     _set_values(scene, ids, str(HOME_SECONDS))
     try:
         yield
     finally:
-        _set_values(scene, ids, "0")
+        _set_values(scene, ids, before.attrib["value"])
 
 
 def _set_values(scene: Scene, ids: list[str], value: str) -> None:

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import itertools
+import math
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
@@ -22,6 +23,7 @@ PLANNED = ("planned_move", "standby_mode", "goes_home")  # faults during which b
 # Faults during which a node does not forward, although its kernel state says so.
 DEAD = ("power_cut", "power_cut_at_call", "zone_lost", "reboot", "pause")
 OBSERVED = 0.1  # the observer's delay after a call, in seconds
+APPLIED = 0.5  # seconds that a busy lab may take to apply a change to the data plane
 SURE = 1.0  # seconds that a node must have forwarded to count as active
 HELD = 3.0  # seconds; a node checks its association again if the last read is older than 2 s
 COPIES = 20  # mirrored packets that may be in flight when the Elastic IP moves
@@ -77,6 +79,23 @@ class Facts(checker.Facts):
     def moves(self) -> list[Event]:
         """Return the nodes' calls that changed an association."""
         return [event for event in self.changes() if event["action"] == ASSOCIATE]
+
+    def gaps(self, outages: Sequence[Event]) -> list[Event]:
+        """Return at most one outage for each move: it starts during the propagation, and is no longer than the gap."""
+        spans, found = self.run["spans"], list[Event]()
+        settings = [event["options"] for event in self.of("inject", do="setting")]
+        later = sum(each["value"] for each in settings if each["name"] == "association_delay")
+        for move in self.moves() if spans.get("gap") else ():
+            latest = move["t"] + move["duration"] + spans["propagation"] + later + APPLIED
+            found += [
+                each
+                for each in outages
+                if each not in found
+                and each["service"] == self.service_of(move)
+                and move["t"] <= each["began"] <= latest
+                and (each["ended"] or math.inf) - each["began"] <= spans["gap"] + APPLIED
+            ][:1]
+        return found
 
     def about(self, event: Event) -> dict[str, Any]:
         """Return the service whose Elastic IP a call refers to."""

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -32,6 +33,7 @@ from stage import (
 from lab.cluster import crm_mon, parse, wait_for
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import Pair
+from lab.profiles import Profile
 from lab.services import SETTLED_LIMIT, Services
 from lab.vpc.traffic import TrafficSettings
 from plugins.module_utils._traffic.waiting import ESTABLISHED_SECONDS
@@ -40,8 +42,10 @@ from services.scene import PREFIX, Service, ServicesScene, services_of
 
 DELAYS = replace(QUICK_DELAYS, api=0.05, association=1.0, route=1.0)
 CALLS = 4  # sequential EC2 calls in a failover
+WRITES = 4  # the marker tag, the disassociation, the association and the route
 LIGHT = {"udp_interval": 0.02, "tcp_interval": 0.25, "echo_flows": 5, "download_flows": 5}  # there are several clients
-STAYS_AWAY = "cluster_home_after=0"  # failback is off unless a case enables it
+OVERHEAD_SECONDS = 120.0  # of a case, in addition to its steps: starting the traffic, and the recovery
+NEED_HOME = ("goes_home", "upgraded", "pushed")  # a failback, and playbooks, whose duration is unknown
 FINDINGS = "/run/evernat-eipalloc-*.drift"
 
 
@@ -52,6 +56,7 @@ class ServicesStage(Stage):
         self.services = Services(pair)
         self._instances = {pair.name(host): host for host in pair.lab.pair()}
         self._turn = 0
+        self._home_at = time.monotonic()  # when a case last started on the preferred node
         self.topology = MULTI_AZ if pair.lab.settings.zones > 1 else ELASTIC_IP
         super().__init__(pair, "off", extra_vars)
 
@@ -63,15 +68,20 @@ class ServicesStage(Stage):
         spans, timeouts = timing_of(totem, cib, f"{PREFIX}{self._kept[0].name}")
         delays = self.pair.lab.settings.delays
         effect = max(delays.association or delays.reassign, delays.route or delays.reassign)
-        return Timing({**spans, "move": CALLS * delays.api + effect, "boot": BOOT_SECONDS}, timeouts)
+        aws = self.pair.lab.aws.settings
+        spans |= {"propagation": effect + aws.flow_spread, "gap": aws.move_gap, "boot": BOOT_SECONDS}
+        spans["move"] = CALLS * delays.api + WRITES * aws.write_delay + spans["propagation"] + spans["gap"]
+        self._home_after = max(float(each.get("value", "")) for each in cib.iterfind(".//nvpair[@name='home_after']"))
+        return Timing(spans, timeouts)
 
     def set(self, case: Case) -> Scene:
         """Wait for a healthy cluster, and assign the roles.
 
         In multi-AZ, each egress IP returns to its preferred node, and the nodes take turns as the holder. In single-AZ,
-        the active node is the holder, and only a case with a failback needs that to be the preferred node.
+        the active node is the holder, unless a failback that an earlier case has caused could fall into this one.
         """
-        starts_at_home = self.topology == MULTI_AZ or any(step.do == "goes_home" for step in case.steps)
+        failback_in = self._home_at + (self._home_after or math.inf) - time.monotonic()
+        starts_at_home = self.topology == MULTI_AZ or needs_home(case, failback_in)
         is_ready = self._turn > 0  # checked at the end of the previous case
         if starts_at_home and any(self._where(service) != service.home for service in self._kept):
             self.services.start_pacemaker()
@@ -81,6 +91,8 @@ class ServicesStage(Stage):
         if not is_ready:
             self.services.wait_settled()
         services = tuple(replace(service, home=self._where(service)) for service in self._kept)
+        if services == self._kept:
+            self._home_at = time.monotonic()
         holder = services[self._turn % len(services)].home
         self._turn += 1
         return ServicesScene.about(holder, self.pair, services, variables(self.extra_vars))
@@ -144,12 +156,21 @@ class ServicesStage(Stage):
         return f"{self.services.told()}; {'; '.join(self._failures())}"
 
 
+def needs_home(case: Case, failback_in: float) -> bool:
+    """Return whether a case must start on the preferred node, if a failback may be due in so many seconds."""
+    longest = OVERHEAD_SECONDS + case.seconds + sum(step.within for step in case.steps if step.until)
+    return longest >= failback_in or any(step.do in NEED_HOME for step in case.steps)
+
+
 @contextmanager
-def build(name: str, variant: str, release: str, extra_vars: Sequence[str] = (), zones: int = 1) -> Iterator[Stage]:
+def build(
+    name: str, variant: str, release: str, extra_vars: Sequence[str], profile: Profile, zones: int = 1
+) -> Iterator[Stage]:
     """Deploy a cluster with Elastic IP failover in a new lab, and remove everything at the end."""
     if variant != "off":
         raise StageError("the cases with services are played without fencing")
     with Lab(LabSettings(name=name, release=release, delays=DELAYS, zones=zones, ipv6=NAT64_ON in extra_vars)) as lab:
+        lab.aws.settings.adopt(profile)
         pair = Pair(lab)
         pair.install()
         if zones == 1:
@@ -160,4 +181,4 @@ def build(name: str, variant: str, release: str, extra_vars: Sequence[str] = (),
 
 def variables(extra_vars: Sequence[str]) -> tuple[str, ...]:
     """Return the playbook arguments for this cluster."""
-    return as_arguments(CHECKS_OFTEN, STAYS_AWAY, *extra_vars)
+    return as_arguments(CHECKS_OFTEN, *extra_vars)
