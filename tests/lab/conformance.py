@@ -109,10 +109,13 @@ class Account:
         return until(condition, what)
 
     @contextlib.contextmanager
-    def holding(self, delay: str) -> Iterator[None]:
+    def holding(self, setting: str, value: object = math.inf) -> Iterator[None]:
         """Keep the transitions that this setting delays from finishing until the block ends."""
-        with mock.patch.object(self.aws.settings, delay, math.inf):
+        with mock.patch.object(self.aws.settings, setting, value):
             yield
+
+    def spend(self, launches: int) -> None:
+        """Count launches against the limit of a real account."""
 
     def fill(self) -> None:
         """Reset the account and create the network."""

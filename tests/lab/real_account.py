@@ -6,10 +6,10 @@
 credentials. It launches at most that many t3.micro instances and terminates them. Each costs 0.02 US cents per minute.
 Tests that modify the emulator or need a resource billed by the hour are skipped. Each test starts in a new VPC.
 
-Start with test_conformance_open_questions.py, which needs six launches. It also creates and removes Auto Scaling
-groups, launch templates, an AMI and IAM roles, all named evernat-conformance-*. Auto Scaling's service-linked role
-remains. Continue with test_conformance_placement.py (five launches) and test_conformance_delays.py (none), which create
-and remove placement groups and buckets.
+Start with test_conformance_open_questions.py, which needs 11 launches. It also creates and removes Auto Scaling
+groups, launch templates, a placement group, an AMI and IAM roles, all named evernat-conformance-*. Auto Scaling's
+service-linked role remains. Continue with test_conformance_placement.py (five launches) and test_conformance_delays.py
+(none), which create and remove placement groups and buckets.
 
 tests/lab/confirmed.txt records the tests that have passed on AWS.
 """
@@ -81,17 +81,17 @@ class RealAccount(Account):
         return super().wait(condition, what) if self._endpoint else until(condition, what, PATIENCE, pause=1.0)
 
     @contextlib.contextmanager
-    def holding(self, delay: str) -> Iterator[None]:
+    def holding(self, setting: str, value: object = None) -> Iterator[None]:
         """Do nothing: AWS has its own delays."""
         yield
 
-    def _spend(self, launches: int) -> None:
+    def spend(self, launches: int) -> None:
         self.launches -= launches
         if self.launches < 0:
             pytest.skip("CONFORMANCE_LAUNCHES instances were launched")
 
     def _count_group(self, params: dict[str, Any], context: dict[str, Any], **_unused: Any) -> None:
-        self._spend(params.get("DesiredCapacity", params["MinSize"]))
+        self.spend(params.get("DesiredCapacity", params["MinSize"]))
         context["group"] = params["AutoScalingGroupName"]  # the response lacks it
 
     def _track(self, client: Any, model: Any, parsed: dict[str, Any], context: dict[str, Any], **_unused: Any) -> None:
@@ -112,7 +112,7 @@ class RealAccount(Account):
             later(_remove_role, client, parsed["Role"]["RoleName"])
 
     def _count(self, params: dict[str, Any], **_unused: Any) -> dict[str, Any]:
-        self._spend(params["MaxCount"])
+        self.spend(params["MaxCount"])
         image = self.image if params["ImageId"] == DEBIAN_13_AMI else params["ImageId"]
         return {**params, "ImageId": image}
 
@@ -170,8 +170,6 @@ class RealAccount(Account):
                     self._drop(self.ec2.delete_snapshot, SnapshotId=snapshot)
 
     def _remove_network(self) -> None:
-        while self._addresses:
-            self._drop(self.ec2.release_address, AllocationId=self._addresses.pop())
         here = [{"Name": "vpc-id", "Values": [self.vpc]}]
         reservations = self.ec2.describe_instances(Filters=here)["Reservations"]
         instances = [each["InstanceId"] for found in reservations for each in found["Instances"]]
@@ -182,6 +180,8 @@ class RealAccount(Account):
             self._drop(self.ec2.delete_placement_group, GroupName=self._placement_groups.pop())
         for each in self.ec2.describe_network_interfaces(Filters=here)["NetworkInterfaces"]:
             self._drop(self.ec2.delete_network_interface, NetworkInterfaceId=each["NetworkInterfaceId"])
+        while self._addresses:  # deleting the ENIs has disassociated them
+            self._drop(self.ec2.release_address, AllocationId=self._addresses.pop())
         for each in self.ec2.describe_subnets(Filters=here)["Subnets"]:
             self._drop(self.ec2.delete_subnet, SubnetId=each["SubnetId"])
         for each in self.ec2.describe_route_tables(Filters=here)["RouteTables"]:

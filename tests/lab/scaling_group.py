@@ -66,6 +66,11 @@ class Group:
         )
         return str(found[0])
 
+    def replace(self, instance: str) -> None:
+        """Terminate a member in EC2, so that the group launches another one."""
+        self.aws.spend(1)
+        self.aws.ec2.terminate_instances(InstanceIds=[instance])
+
     def activities(self) -> list[dict[str, Any]]:
         """Return the scaling activities, the oldest first."""
         return list(reversed(self.call("describe_scaling_activities")["Activities"]))

@@ -144,13 +144,6 @@ def test_an_attached_instance_waits(group: Group) -> None:
     assert group.wait_for("InService") == instance
 
 
-def test_a_terminated_waiting_instance_is_replaced(group: Group) -> None:
-    """Unconfirmed: AWS may replace it only after the heartbeat timeout."""
-    first = waiting(group)
-    group.aws.ec2.terminate_instances(InstanceIds=[first])
-    group.wait_for("Pending:Wait", other_than=first)
-
-
 def test_the_emulator_reports_for_instances_without_hosts(group: Group) -> None:
     """The setting `instances_report_ready`."""
     instance = waiting(group)

@@ -46,15 +46,6 @@ def test_a_route_to_an_interface(aws: Account) -> None:
     assert "InstanceId" not in route
 
 
-def test_a_route_to_a_stopped_holder(aws: Account) -> None:
-    """Route.State of a route to an instance that is stopped: blackhole. Source: unconfirmed (forum posts)."""
-    eni, (instance,), table_id = aws.new_interface(), aws.launch(), table(aws)
-    aws.attach(eni, instance)
-    aws.ec2.create_route(RouteTableId=table_id, DestinationCidrBlock="0.0.0.0/0", NetworkInterfaceId=eni)
-    aws.ec2.stop_instances(InstanceIds=[instance])
-    assert default_route(aws, table_id)["State"] == "blackhole"
-
-
 def test_a_route_is_replaced(aws: Account) -> None:
     """ReplaceRoute from the gateway to an interface. Source: reference."""
     eni, table_id = aws.new_interface(), table(aws)

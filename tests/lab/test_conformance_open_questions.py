@@ -1,17 +1,149 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Behavior that instance replacement depends on and that only a real account can confirm (see real_account.py).
+"""Behavior that the product depends on and that only a real account can confirm (see real_account.py).
 
-Each test asserts the emulator's default. A failure on AWS shows the real response.
+Each test asserts the emulator's default. A failure on AWS shows the real response. The table "Unconfirmed AWS behavior"
+in docs/development/design.md says what the product does then.
 """
 
 from __future__ import annotations
 
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
+from typing import Any
 
 import pytest
+from botocore.exceptions import ClientError
 from conformance import Account, refused, succeeds, unique_name
-from scaling_group import EniGroup
+from scaling_group import LAUNCHING, EniGroup
+
+ROUNDS = 5  # of a race
+
+
+class Address:
+    """A free Elastic IP, and two ENIs that EC2 already accepts for it."""
+
+    def __init__(self, aws: Account) -> None:
+        self.aws = aws
+        self.enis = aws.new_interface(), aws.new_interface()
+        self.id = aws.ec2.allocate_address(Domain="vpc")["AllocationId"]
+        known = [{"Name": "network-interface-id", "Values": list(self.enis)}]
+        aws.wait(lambda: aws.ec2.describe_network_interfaces(Filters=known)["NetworkInterfaces"][1:], "both ENIs")
+        aws.wait(self.describe, "the address")
+
+    def describe(self) -> dict[str, Any]:
+        found = self.aws.ec2.describe_addresses(Filters=[{"Name": "allocation-id", "Values": [self.id]}])["Addresses"]
+        return found[0] if found else {}
+
+    def associate(self, eni: int, **more: bool) -> str:
+        parameters = {"AllocationId": self.id, "NetworkInterfaceId": self.enis[eni], "AllowReassociation": False}
+        return self.aws.ec2.associate_address(**{**parameters, **more})["AssociationId"]
+
+
+def test_an_association_can_be_repeated(aws: Account) -> None:
+    """The API reference calls the operation idempotent, but not specifically with AllowReassociation=false."""
+    address = Address(aws)
+    assert address.associate(0) == address.associate(0)
+
+
+def test_a_refusal_names_the_current_association(aws: Account) -> None:
+    """The API reference does not specify the message."""
+    address = Address(aws)
+    address.associate(0)
+    with refused("Resource.AlreadyAssociated", address.associate(1, AllowReassociation=True)):
+        address.associate(0)
+
+
+def test_one_of_two_simultaneous_associations_wins(aws: Account) -> None:
+    """Each round also shows that an address is free as soon as DisassociateAddress has returned."""
+    address = Address(aws)
+    for _round in range(ROUNDS):
+        with ThreadPoolExecutor(2) as pool:
+            calls = [pool.submit(address.associate, eni) for eni in (0, 1)]
+        winner, loser = sorted(calls, key=lambda call: isinstance(call.exception(), ClientError))
+        with refused("Resource.AlreadyAssociated"):
+            loser.result()
+        aws.ec2.disassociate_address(AssociationId=winner.result())
+
+
+def test_an_old_association_id_frees_nothing(aws: Account) -> None:
+    """The API reference says that the call succeeds. Other projects report this error."""
+    address = Address(aws)
+    old = address.associate(0)
+    address.associate(1, AllowReassociation=True)
+    with refused("InvalidAssociationID.NotFound"):
+        aws.ec2.disassociate_address(AssociationId=old)
+    with refused("Resource.AlreadyAssociated"):
+        address.associate(0)
+
+
+def test_a_read_with_a_tag_shows_all_earlier_writes(aws: Account) -> None:
+    """EC2 promises only eventual consistency. A pass cannot prove the order, but a failure disproves it."""
+    address = Address(aws)
+
+    def read_with(tag: dict[str, str]) -> dict[str, Any]:
+        seen = address.describe()
+        return seen if tag in seen.get("Tags", ()) else {}
+
+    for number in range(ROUNDS):
+        association = address.associate(number % 2, AllowReassociation=True)
+        lease, marker = ({"Key": key, "Value": str(number)} for key in ("lease", "marker"))
+        for tag in (lease, marker):
+            aws.ec2.create_tags(Resources=[address.id], Tags=[tag])
+        seen = aws.wait(partial(read_with, marker), "the marker")
+        assert (seen.get("AssociationId"), lease in seen["Tags"]) == (association, True)
+
+
+def test_a_dry_run_checks_permissions_before_the_state(aws: Account) -> None:
+    """The API reference does not say which error a dry run returns if both apply."""
+    address = Address(aws)
+    address.associate(0)
+    reader = aws.role_client("ec2", {"Effect": "Allow", "Action": "ec2:DescribeAddresses", "Resource": "*"})
+    aws.wait(lambda: succeeds(reader.describe_addresses), "the policy applies")
+    with refused("UnauthorizedOperation"):
+        reader.associate_address(
+            AllocationId=address.id, NetworkInterfaceId=address.enis[1], AllowReassociation=False, DryRun=True
+        )
+
+
+def test_a_route_to_a_stopped_instance_is_a_blackhole(aws: Account) -> None:
+    """The API reference names only a terminated instance."""
+    (instance,) = aws.launch()
+    table = aws.ec2.create_route_table(VpcId=aws.vpc)["RouteTable"]["RouteTableId"]
+
+    def states() -> list[str]:
+        found = aws.ec2.describe_route_tables(Filters=[{"Name": "route-table-id", "Values": [table]}])["RouteTables"]
+        return sorted(route["State"] for each in found for route in each["Routes"])
+
+    aws.wait(states, "the route table")
+    aws.ec2.create_route(RouteTableId=table, DestinationCidrBlock="0.0.0.0/0", NetworkInterfaceId=aws.primary(instance))
+    aws.wait(lambda: states() == ["active", "active"], "an active route")
+    aws.ec2.stop_instances(InstanceIds=[instance])
+    aws.wait(lambda: states() == ["active", "blackhole"], "a blackhole route")
+
+
+def test_a_group_without_subnets_adopts_and_replaces_an_instance(aws: Account) -> None:
+    """As `site` does it: the template's ENI is in use, and the instance is in a placement group."""
+    group, placement = EniGroup(aws), {"GroupName": unique_name()}
+    aws.ec2.create_placement_group(**placement, Strategy="spread")
+    nics = [{"DeviceIndex": 0, "NetworkInterfaceId": group.interface}]
+    (instance,) = aws.launch(NetworkInterfaces=nics, Placement=placement)
+    group.create({"Placement": placement}, DesiredCapacity=0)
+    group.call("attach_instances", InstanceIds=[instance])
+    assert group.wait_for("InService") == instance
+    group.replace(instance)
+    assert aws.primary(group.wait_for("InService", other_than=instance)) == group.interface
+
+
+def test_a_terminated_instance_does_not_wait_for_its_hook(aws: Account) -> None:
+    """Auto Scaling may replace it only after the heartbeat timeout, which is longer than this test waits."""
+    group = EniGroup(aws)
+    hook = {"LifecycleHookName": "ready", "LifecycleTransition": LAUNCHING, "HeartbeatTimeout": 3600}
+    with aws.holding("instances_report_ready", False):
+        group.create(LifecycleHookSpecificationList=[hook])
+        instance = group.wait_for("Pending:Wait")
+        group.replace(instance)
+        group.wait_for("Pending:Wait", other_than=instance)
 
 
 @pytest.mark.parametrize("is_mixed", [False, True], ids=["template", "mixed-instances-policy"])

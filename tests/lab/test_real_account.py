@@ -54,7 +54,8 @@ def test_what_a_test_has_made_is_removed(emulated: Account, real: RealAccount) -
     real.fill()
     real.ec2.create_placement_group(GroupName="a", Strategy="spread")
     real.attach(real.new_interface(), real.launch(Placement={"GroupName": "a"})[0])
-    real.ec2.allocate_address(Domain="vpc")
+    allocation = real.ec2.allocate_address(Domain="vpc")["AllocationId"]
+    real.ec2.associate_address(AllocationId=allocation, NetworkInterfaceId=real.new_interface())
     real.ec2.create_security_group(GroupName="a", Description="a", VpcId=real.vpc)
     real.ec2.create_route_table(VpcId=real.vpc)
     assert objects(emulated) != before

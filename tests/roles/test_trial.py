@@ -32,7 +32,7 @@ def test_ec2_answers_what_a_trial_asks(site: Site) -> None:
     seen = {answer["question"].partition("?")[0]: answer["seen"] for answer in found["answers"]}
     assert seen["Is an Elastic IP taken from its owner without AllowReassociation"] == "no: Resource.AlreadyAssociated"
     assert seen["Does an old association ID still disassociate the address"] == "no: InvalidAssociationID.NotFound"
-    assert len(seen) == 4
+    assert len(seen) == 5
     ages = {age["what"]: age for age in found["ages"]}
     assert ages.keys() == {"a new tag on an Elastic IP", "an Elastic IP that has moved", "a changed route"}
     for age in ages.values():

@@ -99,6 +99,10 @@ def _probe_associations(ec2: Ec2, clock: Clock, scratch: ScratchResources) -> li
             lambda: _associate(ec2, scratch, 0, reassociate=False, dry_run=True),
         ),
         _answer(
+            "Can an association be repeated without AllowReassociation?",
+            lambda: _associate(ec2, scratch, 0, reassociate=False),
+        ),
+        _answer(
             "Is an Elastic IP taken from its owner without AllowReassociation?",
             lambda: _associate(ec2, scratch, 1, reassociate=False),
         ),

@@ -72,9 +72,9 @@ def asked_of(ec2: Any) -> dict[str, Any]:
 
 def test_each_question_gets_what_ec2_has_answered() -> None:
     told = asked_of(Ec2())
-    seen = ["yes", "it is allowed", "no: Resource.AlreadyAssociated", "no: InvalidAssociationID.NotFound"]
+    seen = ["yes", "it is allowed", *["no: Resource.AlreadyAssociated"] * 2, "no: InvalidAssociationID.NotFound"]
     assert [each["seen"] for each in told["answers"]] == seen
-    assert [each["question"].split()[0] for each in told["answers"]] == ["May", "What", "Is", "Does"]
+    assert [each["question"].split()[0] for each in told["answers"]] == ["May", "What", "Can", "Is", "Does"]
     changes = ["a new tag on an Elastic IP", "an Elastic IP that has moved", "a changed route"]
     assert [(each["what"], each["n"], each["not_shown"]) for each in told["ages"]] == [(each, 5, 0) for each in changes]
 
