@@ -186,6 +186,7 @@ def _watcher_parameters(settings: Settings, hosts: list[str]) -> dict[str, str]:
     lost_after = settings["token"] + (settings["consensus"] or int(settings["token"] * 1.2))
     return {
         **_copy(settings, "repair_drift", "path_targets"),
+        **({} if settings["path_failover"] else {"path_failover": "false"}),
         "path_holddown": _text(settings["path_holddown"]) if targets else "",
         "hosts": _text(hosts),
         "patience_ms": _text(max(lost_after - WATCHER_LEAD_MS, 0)),

@@ -8,11 +8,14 @@ does the same from an IPv6 client address.
 
 from __future__ import annotations
 
+import contextlib
 import ipaddress
 import json
 import os
 import socket
 import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from _evernat_core.egress import WEB_PORTS
 from evernat.aws import resolver
@@ -23,6 +26,7 @@ from evernat.kernel import data_path, foreign_rules, netconfig, syn_probe, trans
 from evernat.kernel.syn_probe import ProbeUnavailable
 from evernat.state import cutover, findings, managed
 from evernat.util import parsers
+from evernat.watcher.checks.forwarding import FALLBACK_URL
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -32,11 +36,14 @@ if TYPE_CHECKING:
     from evernat.kernel.netconfig import LinkConfig
     from evernat.resources.settings import Settings
 
+    Server = tuple[str, str, int]  # name, address and port
+
 
 PASSES, BLOCKED, UNKNOWN = 0, 2, 3  # exit codes, as in `evernat status`
-FALLBACK_URL = "https://checkip.amazonaws.com"  # default target if the EC2 endpoint is unsuitable
 NETFILTER_HOOKS = (foreign_rules.FORWARD, foreign_rules.PREROUTING, foreign_rules.POSTROUTING)
-MAX_ADDRESSES = 2  # how many of the target's IP addresses to try until one responds
+MAX_ADDRESSES = 8  # how many of the target's IP addresses to try
+HEAD_START_SECONDS = 0.5  # of the first address over the others
+DNS_SECONDS, OPTIONAL_DNS_SECONDS = 20.0, 1.0  # timeout of a lookup, and of one that the test can do without
 EXTRA_PROBES = 7  # after one SYN has passed, this many more are sent from other source ports to detect partial loss
 LOSS_THRESHOLD = 2  # the test fails if at least this many of the extra SYNs get no reply
 TRANSLATOR_SECONDS = 1.0  # time for the NAT64 translator to read a packet
@@ -72,10 +79,12 @@ def main(arguments: Sequence[str]) -> int:
         print("Only root may simulate client packets. Run: sudo evernat trace", file=sys.stderr)
         return UNKNOWN
     results, reasons, unused = [], [], []
-    for service, settings in snapshot.settings_here():
+    with ThreadPoolExecutor() as pool:
+        # JSON output covers only the probe: its consumers get the other findings from `status`.
+        traces = [(each, pool.submit(_trace, settings, url, as_json)) for each, settings in snapshot.settings_here()]
+    for service, traced in traces:
         try:
-            # JSON output covers only the probe: its consumers get the other findings from `status`.
-            results.append({"service": service.name or None, **_trace(settings, url, is_probe_only=as_json)})
+            results.append({"service": service.name or None, **traced.result()})
         except NoClients:
             unused.append(f"The egress IP of {service.name} has no clients yet.")
         except (ProbeUnavailable, OSError, ValueError) as error:
@@ -151,17 +160,17 @@ def find(settings: Settings, url: str = "", ipv6_client: str = "") -> Blocker | 
     if not url and is_vpc_address(found[0]):
         name, port = address_of(FALLBACK_URL)
         found = _resolve(name, port)
-    stage = address = ""
-    for address in found[:MAX_ADDRESSES]:
-        stage = syn_probe.connect(settings.mac_address, client, (address, port))
-        if stage != syn_probe.UNANSWERED:
-            break
+    servers = [(name, address, port) for address in found[:MAX_ADDRESSES]]
+    may_fall_back = not url and name != address_of(FALLBACK_URL)[0]
+    stage, (name, address, port) = _probe(settings.mac_address, client, servers, may_fall_back)
     if stage == syn_probe.REJECTED and port not in WEB_PORTS and condition.is_enforcing():
         # The refusal is intended, so the default test, which the watcher runs, must not report it as a problem.
         text = f"the egress filter refuses connections from {client} to {address}, port {port}"
         fix = f"to allow them, add '{address} tcp/{port}' to router_egress, or NAME:{port} for TLS and HTTP"
         return Blocker(text, fix) if url else find(settings, FALLBACK_URL, ipv6_client)
     if stage == syn_probe.PASSED:
+        if name == address_of(FALLBACK_URL)[0]:  # API calls cache the EC2 endpoint's address
+            resolver.cache_address(name, address)
         return _check_partial_loss(settings, client, (address, port), name)
     if stage == syn_probe.UNANSWERED:
         if cutover.awaits_address():
@@ -173,10 +182,27 @@ def find(settings: Settings, url: str = "", ipv6_client: str = "") -> Blocker | 
     return _explain_nat64(stage) if ipv6_client else _explain(stage, settings.link_config(), client, address)
 
 
+def _probe(mac: str, client: str, servers: Sequence[Server], may_fall_back: bool) -> tuple[str, Server]:
+    """Return the result of a server that responds, or else of the first.
+
+    may_fall_back: also try FALLBACK_URL, so that an outage of the EC2 endpoint is not blamed on this node.
+    """
+    with ThreadPoolExecutor(2 * MAX_ADDRESSES) as pool:
+        first = pool.submit(syn_probe.connect, mac, client, servers[0][1:])
+        if wait([first], HEAD_START_SECONDS).done and first.result() != syn_probe.UNANSWERED:
+            return first.result(), servers[0]
+        others = list(servers[1:])
+        if may_fall_back:
+            name, port = address_of(FALLBACK_URL)
+            with contextlib.suppress(OSError):
+                others += [(name, each, port) for each in _resolve(name, port, OPTIONAL_DNS_SECONDS)[:2]]
+        stages = pool.map(lambda server: syn_probe.connect(mac, client, server[1:]), others)
+        results = [(first.result(), servers[0]), *zip(stages, others)]
+    return next((each for each in results if each[0] == syn_probe.PASSED), results[0])
+
+
 def _check_partial_loss(settings: Settings, client: str, server: tuple[str, int], name: str) -> Blocker | None:
     """Probe from several more source ports, because a network ACL may allow only part of the port range."""
-    from concurrent.futures import ThreadPoolExecutor
-
     with ThreadPoolExecutor(EXTRA_PROBES) as pool:
         stages = list(
             pool.map(lambda _unused: syn_probe.connect(settings.mac_address, client, server), range(EXTRA_PROBES))
@@ -262,12 +288,22 @@ def _client(settings: Settings) -> str:
     raise ProbeUnavailable(f"{settings.data_path} does not list the client networks")
 
 
-def _resolve(name: str, port: int) -> list[str]:
-    """Resolve a server name. Fall back to the cached address, because the name servers may depend on this NAT."""
-    try:
-        return [str(answer[4][0]) for answer in socket.getaddrinfo(name, port, socket.AF_INET, socket.SOCK_STREAM)]
-    except OSError:
-        known = resolver.cached_address(name)
-        if not known:
-            raise
-        return [known]
+def _resolve(name: str, port: int, timeout: float = DNS_SECONDS) -> list[str]:
+    """Resolve a server name. Fall back to the cached addresses, because the name servers may depend on this NAT."""
+    found: list[str] = []
+    errors: list[Exception] = []
+
+    def look_up() -> None:
+        try:
+            found.extend(
+                [str(each[4][0]) for each in socket.getaddrinfo(name, port, socket.AF_INET, socket.SOCK_STREAM)]
+            )
+        except (OSError, UnicodeError) as error:
+            errors.append(error)
+
+    cached, lookup = resolver.cached_addresses(name), threading.Thread(target=look_up, daemon=True)
+    lookup.start()
+    lookup.join(OPTIONAL_DNS_SECONDS if cached else timeout)
+    if not (found or cached):
+        raise errors[0] if errors else OSError(f"{name} could not be resolved within {timeout:.0f} s")
+    return found or cached

@@ -23,7 +23,7 @@ from evernat.health.catalog import (
     Trouble,
 )
 from evernat.pacemaker.cluster import BAN_ID_PREFIX
-from evernat.pacemaker.names import BARRED, PATH
+from evernat.pacemaker.names import BARRED, PATH, PATH_FAILED
 from evernat.state.findings import NOT_FORWARDING
 from evernat.state.managed import TERRAFORM
 
@@ -132,6 +132,7 @@ def _ports(snapshot: Snapshot) -> dict[str, str]:
 def _find_remedy(trouble: Trouble, snapshot: Snapshot) -> None:
     """Set the default fix for a problem's kind, or a better one if waiting suffices or the default would not help."""
     names = {**vars(snapshot.service), **_ports(snapshot), "host": trouble.host or "HOST"}
+    names["only"] = snapshot.service.name and f" --service {snapshot.service.name}"
     names["key"] = fixes.OTHER_KEY[snapshot.tool]
     trouble.remedy = trouble.remedy or _default_remedy(trouble.kind, snapshot.tool).format(**names)
     if trouble.kind in ("no-cluster", "no-quorum") and snapshot.uptime < BOOT_SECONDS:
@@ -328,8 +329,17 @@ def _node_troubles(host: Host, pair: Cluster, snapshot: Snapshot) -> Iterator[Tr
         yield Trouble("watcher", name, f"no watcher runs on {name}", harm="it would not take over")
     if host.lacks_connections and name != pair.holder and _may_replicate(pair):
         yield Trouble("replication", name, f"{name} lacks some connections", harm="a failover would lose them")
+    yield from _path_troubles(host, pair)
+
+
+def _path_troubles(host: Host, pair: Cluster) -> Iterator[Trouble]:
+    name = host.name
     if host.attributes.get(PATH) == "0":
         yield Trouble("path", name, f"{name} can no longer reach the internet")
+    if host.attributes.get(PATH_FAILED) == "1" and pair.holder not in ("", name):
+        message = f"traffic through {pair.service.what} failed on {name}, and has not passed there since"
+        suspended = "failback is suspended, and " if name == pair.home else ""
+        yield Trouble("path-failed", name, message, harm=f"{suspended}it takes over only if {pair.holder} goes down")
 
 
 def _may_replicate(pair: Cluster | None) -> bool:

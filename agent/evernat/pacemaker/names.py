@@ -11,6 +11,7 @@ from __future__ import annotations
 BARRED = "barred"  # 1: a location constraint keeps the service off this node
 REPLICA = "replica"  # 1: the node has a replica of its peer's conntrack table
 PATH = "path"  # 1: the node can reach the internet
+PATH_FAILED = "path-failed"  # 1: client traffic failed on the node, and has not passed there since
 WANTED = "wanted"  # 1: a switchover to this node has been requested
 NAT64_DOWN = "nat64-down"  # 1: the node cannot translate IPv6; no constraint uses it
 REFUSAL = "refusal"  # why the last switchover to this node failed; private, so it is not in the CIB

@@ -17,9 +17,9 @@ from evernat.egress import condition
 from evernat.egress.condition import STALLED
 from evernat.pacemaker import ocf
 from evernat.pacemaker.commands import attrd, attributes_in_cib
-from evernat.pacemaker.names import NAT64_DOWN, PATH, REPLICA, WANTED
+from evernat.pacemaker.names import NAT64_DOWN, PATH, PATH_FAILED, REPLICA, WANTED
 from evernat.pacemaker.ocf import Action, Agent, Call, Failure
-from evernat.state import findings, nat64
+from evernat.state import findings, nat64, path_failure
 from evernat.util.deadline import Deadline
 from evernat.util.lock import is_locked
 from evernat.watcher import heartbeat
@@ -178,6 +178,8 @@ def _daemon_problem(call: Call) -> str:
 def _replace_daemon(call: Call, trouble: str) -> None:
     """Replace a dead or hung daemon, keeping its attributes. Raises Failure."""
     start(_with_short_deadline(call))
+    if not call.settings.path_targets:  # the new daemon would not withdraw the old one's request or offer
+        attrd(["--name", call.settings.attribute_like(PATH), "--delete"], call.deadline)
     _data_path(call).record_repair()
     call.log("warning", action=call.action, repaired=trouble, seconds=call.deadline.spent())
 
@@ -225,7 +227,7 @@ def _signal(pid: int, number: signal.Signals) -> None:
 
 
 def _restore_attributes(call: Call) -> None:
-    """Write the daemon's attributes again if they are missing from the CIB, and update `stalled` and `nat64-down`.
+    """Write the daemon's attributes again if they are missing from the CIB, and update those of the monitor.
 
     pacemaker-attrd loses them when it is restarted on its own. After a brief Corosync outage it may still have them
     while the CIB lacks them permanently, because only a refresh rewrites unchanged values.
@@ -241,6 +243,7 @@ def _restore_attributes(call: Call) -> None:
         call.settings.attribute_like(WANTED): "the switchover has finished",
         call.settings.attribute_like(STALLED): "the egress filter's daemon has failed or recovered",
         call.settings.attribute_like(NAT64_DOWN): "the state of NAT64 has changed",
+        call.settings.attribute_like(PATH_FAILED): path_failure.read(call.settings.service_id) or "traffic has passed",
     }
     for name, value in missing.items():
         change = ["--delete"] if value is None else ["--update", str(value)]
@@ -274,6 +277,9 @@ def _missing_attributes(call: Call) -> dict[str, int | None]:
     nat64_down, health = settings.attribute_like(NAT64_DOWN), nat64.read_health()
     if health is not None or nat64_down in known:  # the peer takes a 0 as proof that this node translates
         settled[nat64_down] = None if health is None else int(bool(health.problem))
+    path_failed, has_failed = settings.attribute_like(PATH_FAILED), bool(path_failure.read(settings.service_id))
+    if has_failed or path_failed in known:
+        settled[path_failed] = 1 if has_failed else None
     return {name: value for name, value in settled.items() if known.get(name) != str(value)}
 
 

@@ -78,7 +78,7 @@ def _run_daemon(call: Call, path: str) -> None:
         lambda: _is_starting(settings.service_id),
         replica=_build_replica(call, follower) if settings.replication else None,
         check=check,
-        path=_build_uplink_check(call) if settings.path_targets else None,
+        path=_build_uplink_check(call),
         claims=claims,
         failback=_build_failback(call) if settings.home_after else None,
         holder=_build_holder_recorder(call),
@@ -120,18 +120,26 @@ def _build_replica(call: Call, follower: Follower) -> Replica:
 
 def _build_uplink_check(call: Call) -> Any:
     from evernat.watcher.checks import uplink
+    from evernat.watcher.checks.uplink_node import UplinkNode
 
-    settings = call.settings
-    targets = [TcpProbe(name, port) for name, port in settings.path_targets]
+    settings, host = call.settings, call.environ.get("OCF_RESKEY_CRM_meta_on_node", "")
+    if not (settings.path_targets or (host and settings.data_path and settings.service_id)):
+        return None
+    targets = [TcpProbe(name, port) for name, port in settings.path_targets or ()]
     prober = uplink.Prober(
         settings.mac_address,
         settings.private_ip,
         targets,
         TcpProbe(*address_of(ec2_endpoint(settings.endpoint, settings.region))),
-        settings.attribute_like(PATH),
     )
-    health = uplink.UplinkState(settings.path_holddown)
-    return uplink.UplinkCheck(health, prober.ask, Attribute(settings.attribute_like(PATH), call.log), call.log)
+    return uplink.UplinkCheck(
+        uplink.UplinkState(settings.path_holddown),
+        prober.ask if targets else None,
+        UplinkNode(host, Service(_service_name(call)), settings),
+        Attribute(settings.attribute_like(PATH), call.log),
+        call.log,
+        fails_over=settings.path_failover,
+    )
 
 
 def _build_forwarding_check(call: Call, check: Any) -> Any:
@@ -191,9 +199,15 @@ def _build_fast_path_check(call: Call, shares_link: bool) -> Any:
 
 
 def _build_failback(call: Call) -> Any:
+    from evernat.pacemaker import maintenance
     from evernat.watcher.failback import Failback
 
-    return Failback(call.settings.home_after, Attribute(call.settings.attribute_like(WANTED), call.log))
+    return Failback(
+        call.settings.home_after,
+        Attribute(call.settings.attribute_like(WANTED), call.log),
+        is_maintained=lambda: maintenance.is_on(Service(_service_name(call)).resource),
+        is_starting=lambda: _is_starting(call.settings.service_id),
+    )
 
 
 def _build_node(call: Call) -> Any:

@@ -55,9 +55,9 @@ class Observations:
     here: this node is active.
     silent_probes: the number of consecutive unanswered probes of the service address.
     host_answers: the peer replied on its own address in this round.
+    lacks_internet: only the peer has internet access, so this node releases the service and must not take it back.
 
     With a floating ENI:
-    lacks_internet: only the peer has internet access, so this node releases the ENI and must not take it back.
     is_detached: the peer is taking the ENI right now (see DetachDetector).
     is_partitioned: the peer has taken the ENI and is unreachable (see partition/hold_off.py).
 

@@ -160,7 +160,8 @@ class Watcher:
         if not undecided:
             self._silent = 0 if here or answers else self._silent + 1
         seen = Observations(here, self._silent, host_answers)
-        seen.lacks_internet = self.path is not None and self.path.tick(here)
+        diagnosis = "" if self.forwarding is None else self.forwarding.diagnosis
+        seen.lacks_internet = self.path is not None and self.path.tick(here, diagnosis)
         seen.is_detached = self.loss.tick(here, answers, host_answers)
         seen.is_partitioned = self.hold_off is not None and self.hold_off.tick(here, answers)
         check_lease = _unclaimed
@@ -183,7 +184,8 @@ class Watcher:
             is_current = self.outdated is None or self.outdated.is_current
             is_refused = self.check is not None and self.check.has_trouble()
             translates = self.translator is None or self.translator.may_fail_back
-            is_ready = whole and is_current and translates and not is_refused and not condition.is_stalled()
+            has_path = self.path is None or self.path.may_fail_back
+            is_ready = whole and is_current and translates and has_path and not (is_refused or condition.is_stalled())
             self.failback.tick(here, served, is_ready)
         for component in (self.check, self.forwarding, self.throttling, self.fast_path, self.outdated, self.translator):
             if component is not None:

@@ -95,10 +95,16 @@ class Settings(ocf.Settings):
         parsers.boolean,
         default="true",
     )
+    path_failover: bool = parameter(
+        "Whether the active node fails over, once, if its clients get no replies, a trace confirms that, and the"
+        " standby reaches the internet. False: that is only reported. This does not affect path_targets.",
+        parsers.boolean,
+        default="true",
+    )
     path_targets: list[tuple[str, int]] | None = parameter(
         "Servers on the internet as NAME:PORT, separated by commas, to which both nodes open TCP connections every 2"
         " seconds. The active node uses the ENI's address, the standby its primary link. If only the active node"
-        " has lost all of them, it releases the ENI, once. Empty: internet access is not tested.",
+        " has lost all of them, it releases the ENI, once. Empty: no such connections.",
         parsers.list_of(parsers.server),
     )
     path_holddown: int = parameter(

@@ -25,6 +25,7 @@ cluster_eip_allocation_id: ""
 cluster_security_group_ids: []
 cluster_route_table_ids: []
 cluster_auto_client_tables: []  # route tables whose subnets should all have NAT
+cluster_path_failover: true  # fail over if clients get no replies and the standby reaches the internet
 cluster_path_targets: []  # NAME:PORT of servers for testing internet access
 cluster_path_holddown: 600  # after taking the NAT ENI, a node keeps it this long even if it cannot reach those servers
 cluster_stickiness: 1000

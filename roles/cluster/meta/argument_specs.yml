@@ -307,12 +307,18 @@ argument_specs:
         default: []
         description: >-
           IDs of the route tables whose subnets should all have NAT. C(evernat status) warns of one that has none. The role provision sets the IDs.
+      cluster_path_failover:
+        type: bool
+        default: true
+        description:
+          - Whether the traffic fails over, once, if clients get no replies, C(evernat trace) confirms that, and the standby reaches the internet.
+          - With V(false), the problem is only reported. This does not affect O(cluster_path_targets).
       cluster_path_targets:
         type: list
         elements: str
         default: []
         description:
-          - Servers on the internet, as NAME:PORT, by which the instances test their internet connection. When empty, they do not test it.
+          - Servers on the internet, as NAME:PORT, by which the instances test their internet connection continuously.
           - Both instances open a TCP connection to each server every 2 seconds. The active instance uses the NAT ENI's address, the standby its primary
             network interface.
           - An active instance that has lost all servers for 10 seconds gives the NAT ENI up once, if the standby reaches one of them. If both instances
@@ -324,6 +330,7 @@ argument_specs:
         default: 600
         description: >-
           For this many seconds after taking the NAT ENI, an instance keeps it even if no server of O(cluster_path_targets) answers.
+          This does not delay O(cluster_path_failover).
       cluster_stickiness:
         type: int
         default: 1000

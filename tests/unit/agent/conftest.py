@@ -98,6 +98,10 @@ def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
     monkeypatch.setattr(snapshot, "SYNC_PORTS_FILE", str(tmp_path / "sync_ports"))
     monkeypatch.setattr(data_path, "STATE_FILE", str(tmp_path / "{}.path"))
     monkeypatch.setattr(directory, "PATH", str(tmp_path))
+    monkeypatch.setattr(
+        "evernat.state.path_failure.RECORD_FILES", (f"{tmp_path}/failed-{{}}", f"{tmp_path}/{{}}.failed")
+    )
+    monkeypatch.setattr("evernat.state.path_failure.INSTANCE_ID_FILE", f"{tmp_path}/instance-id")
     monkeypatch.setattr(moves, "HISTORY_FILE", f"{tmp_path}/moves")
     monkeypatch.setattr(api_errors, "COUNTS_FILE", f"{tmp_path}/errors")
     monkeypatch.setattr(port_failures, "STATE_FILE", f"{tmp_path}/port-failures")

@@ -7,7 +7,8 @@ daemon) therefore reads two firewall counters every few seconds: connection atte
 
 The counters alone prove nothing, because servers may be down and clients may be idle or scanning ports. An anomaly only
 triggers a diagnosis: `evernat trace` probes a server that is known to respond, and the drift check searches the VPC's
-configuration for what blocks the traffic. A problem is reported only if a cause is found.
+configuration for what blocks the traffic. A problem is reported only if a cause is found. uplink.py then decides
+whether to fail over.
 """
 
 from __future__ import annotations
@@ -29,10 +30,12 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
 
 
-INTERVAL_SECONDS = 10.0  # seconds between counter readings
-SILENT_SECONDS = 20.0  # time without a reply to any client that triggers a trace
+FALLBACK_URL = "https://checkip.amazonaws.com"  # the server to test if the EC2 endpoint is unsuitable
+# With the standby's check, a second trace and the failover, these times must add up to less than a minute.
+INTERVAL_SECONDS = 5.0  # seconds between counter readings
+SILENT_SECONDS = 10.0  # time without a reply to any client that triggers a trace
 MIN_SYNS = 3  # unanswered SYNs required in that time; a single client sends this many
-TRACE_INTERVAL = 30.0  # minimum seconds between traces
+TRACE_INTERVAL = 20.0  # minimum seconds between traces
 TRACE_SECONDS = 30.0  # timeout for `evernat trace`
 # The output of `evernat-router counters`. `left` counts the connection attempts that were forwarded.
 COUNTERS_PATTERN = re.compile(r"asked=(\d+) left=\d+ answered=(\d+)")
@@ -144,7 +147,7 @@ class Forwarding:
         self,
         service_id: str,
         count: Callable[[], str],
-        trace: Callable[[], Sequence[str]],
+        trace: Callable[[], Sequence[str] | None],
         log: Log,
         now: Callable[[], float] = time.monotonic,
         ask_ec2: Callable[[], object] = lambda: None,
@@ -152,7 +155,7 @@ class Forwarding:
         """Set up the check.
 
         count: returns the data path's counters, or "" if it has none.
-        trace: returns the cause and its fix, or an empty list if traffic passes.
+        trace: returns the cause and its fix, an empty list if traffic passes, or None if that is unknown.
         ask_ec2: requests an early drift check. Called from a background thread.
         """
         self._service_id = service_id
@@ -167,6 +170,11 @@ class Forwarding:
         self._background: Background[list[str]] = Background()
         self._found: list[str] = []
         self._published: list[str] | None = None  # None forces a write, as the file may be from an earlier daemon
+
+    @property
+    def diagnosis(self) -> str:
+        """Why clients get no replies, or "" if no cause is known."""
+        return self._found[0] if self._found else ""
 
     def tick(self, here: bool) -> None:
         """Collect the last poll's result and start the next if it is due. `here` is whether this node is active."""
@@ -202,7 +210,7 @@ class Forwarding:
         if now < self._next_trace or not (is_silent or baseline.gets_fewer or known):
             return known
         self._next_trace = now + TRACE_INTERVAL
-        found = list(self._trace())
+        found = list(self._trace() or ())
         if not found:
             silence.forget()
         return found
@@ -220,8 +228,13 @@ class Forwarding:
         self._published = self._found
 
 
-def trace(service: str) -> list[str]:
-    """Run `evernat trace` and return the cause and fix if `service` is blocked, or an empty list if none was found.
+def trace(service: str) -> list[str] | None:
+    """Return the cause and fix if `service` is blocked, an empty list if it passes, or None if it was not tested."""
+    return trace_all().get(service)
+
+
+def trace_all() -> dict[str, list[str]]:
+    """Run `evernat trace`, and return the result of each service that it could test.
 
     The trace runs as a subprocess, because the daemon keeps the modules of the release that started it.
     """
@@ -230,6 +243,8 @@ def trace(service: str) -> list[str]:
     try:
         results = json.loads(run(["/usr/local/bin/evernat", "trace", "--json"], TRACE_SECONDS).stdout or "[]")
     except ValueError:
-        return []
-    blocked = (each for each in results if (each["service"] or "") == service and not each["passes"])
-    return next(([f"{findings.NOT_FORWARDING}: {each['text']}", each["remedy"]] for each in blocked), [])
+        return {}
+    return {
+        each["service"] or "": [] if each["passes"] else [f"{findings.NOT_FORWARDING}: {each['text']}", each["remedy"]]
+        for each in results
+    }

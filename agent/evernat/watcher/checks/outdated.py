@@ -16,7 +16,7 @@ import time
 
 from evernat.kernel import uptime
 from evernat.pacemaker import commands
-from evernat.pacemaker.names import PATH, REPLICA, REVISION, TAKEN_BACK
+from evernat.pacemaker.names import PATH, PATH_FAILED, REPLICA, REVISION, TAKEN_BACK
 from evernat.state import findings, managed
 from evernat.util.background import Background
 from evernat.util.deadline import Deadline
@@ -77,7 +77,7 @@ class Node:
     def may_switch_over(self, peer: str) -> bool:
         """Return whether the peer has all connections and internet access, will stay, and could take over."""
         found, suffix = commands.attributes_in_cib(peer, Deadline(commands.ATTRD_SECONDS)), self._service.suffix
-        if not found or TAKEN_BACK in found or found.get(PATH + suffix) == "0":
+        if not found or TAKEN_BACK in found or found.get(PATH + suffix) == "0" or PATH_FAILED + suffix in found:
             return False
         if self._replicates and found.get(REPLICA + suffix) != "1":
             return False

@@ -1,24 +1,26 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Check this node's internet access ("uplink"), and fail over if the active node has lost it but the standby has not.
+"""Fail over if the active node's path to the internet ("uplink") has failed and the standby is better.
 
-Every few seconds, a thread of the monitoring daemon connects to the servers in the resource parameter `path_targets`.
-The active node connects from the floating ENI, the interface that moves on failover. The standby connects from its
-primary interface. Each node publishes the result in the Pacemaker node attribute `path`.
+The active node has failed if forwarding.py has diagnosed that clients get no replies, or if it reaches none of the
+optional `path_targets`. The nodes then agree through the Pacemaker node attribute `path`:
 
-The active node releases the ENI only if its uplink first worked with the ENI and then failed, and the standby reports
-GOOD. A fault that moves with the ENI thus causes only one failover, and a fault on both nodes causes none.
+1. The active node reports FAILING or LOST, and records the failure (state/path_failure.py).
+2. The standby reports GOOD only if it has no such record, and standby_path.py finds no objection.
+3. The active node confirms that it still fails, and releases the service.
+
+A fault on both nodes thus causes no failover, and a fault that follows the traffic causes one. Without `path_targets`,
+a healthy cluster sends no probes and has no such attribute.
 """
 
 from __future__ import annotations
 
+import math
 import time
 
 from evernat.kernel import netconfig
-from evernat.pacemaker.commands import attrd
-from evernat.pacemaker.names import PATH
+from evernat.state import cutover, path_failure
 from evernat.util.background import Background
-from evernat.util.deadline import Deadline
 from evernat.watcher.decision import Verdict
 
 TYPE_CHECKING = False
@@ -27,36 +29,45 @@ if TYPE_CHECKING:
 
     from evernat.util.log import Log
     from evernat.watcher.attributes import Attribute
+    from evernat.watcher.checks.uplink_node import UplinkNode
     from evernat.watcher.tcp_probe import TcpProbe
 
 
-LOST, GOOD, UNKNOWN = 0, 1, 2  # uplink states, as stored in the node attribute
+LOST, GOOD, UNKNOWN, FAILING = 0, 1, 2, 3  # uplink states, as stored in the node attribute
 STATE_REASONS = {
     LOST: "the internet is no longer reachable",
     GOOD: "the internet is reachable",
     UNKNOWN: "the internet has not been reachable, or not for long enough",
+    FAILING: "this node's path is failing: the standby checks whether its own is better",
 }
+NO_TARGET_REASON = "none of the path targets responds"
 
 # Warnings for an uplink that has never worked, keyed by whether this node is active.
 NEVER_REACHED_WARNINGS = {
-    True: "no target has answered from the ENI's address yet: until one does, this node keeps the ENI",
+    True: "no target has answered from the ENI's address yet",
     False: "no target has answered over the primary link yet, or the EC2 endpoint does not: until both do, the peer"
     " keeps the ENI",
 }
 
 INTERVAL_SECONDS = 2.0  # seconds between the starts of two rounds of probes
+IDLE_SECONDS = 4.0  # the same without `path_targets`, while the active node reports no failure
+FAILING_ROUNDS = 2  # consecutive failures before the active node reports FAILING, so that the standby is ready in time
 # An outage that affects both nodes must cause no failover. The standby therefore stops reporting GOOD long before the
 # active node would release the ENI, and is slow to report GOOD again.
 LOST_ROUNDS = 5  # consecutive failures before the active node reports LOST
 GOOD_ROUNDS = 5  # consecutive successes before the standby reports GOOD
 RELEASE_SECONDS = 30.0  # how long a node stays barred after it decides to release the ENI
-QUERY_SECONDS = 2.0  # timeout for reading the peer's attribute
+MAX_RETRY_SECONDS = 600.0  # a release that moved nothing is repeated at doubling intervals, up to this one
+# Time between the standby's checks, and between the traces that may clear a record. It is a quarter of the time for
+# which they have been repeated, within these limits.
+MIN_RECHECK_SECONDS, MAX_RECHECK_SECONDS = 4.0, 20.0
 
 
 class UplinkState:
     """One node's internet access, derived from the probe rounds. Times are monotonic seconds.
 
-    holddown: the minimum number of seconds for which the node keeps the ENI after taking it.
+    holddown: the minimum number of seconds for which the node keeps the ENI after taking it, unless a failure of
+        client traffic has been diagnosed.
     """
 
     def __init__(self, holddown: float) -> None:
@@ -66,7 +77,8 @@ class UplinkState:
         self._since = 0.0
         self._good = self._bad = 0  # consecutive successful and failed rounds
         self._was_good = False
-        self._given_up_at: float | None = None
+        self._given_up_at = -math.inf
+        self._retry_seconds = RELEASE_SECONDS
 
     def place(self, here: bool, now: float) -> None:
         """Record whether the ENI is on this node. A change resets the state, because the probes take another path."""
@@ -92,48 +104,63 @@ class UplinkState:
         """Whether the current uplink has never worked and has failed often enough for a warning."""
         return not self._was_good and self._bad >= LOST_ROUNDS
 
-    def may_give_up(self, now: float) -> bool:
-        """Return whether this node should release the ENI, provided that the peer has internet access."""
-        holddown_expired = now - self._since >= self._holddown
-        return bool(self._here) and self.value == LOST and holddown_expired and not self.is_giving_up(now)
+    @property
+    def is_failing(self) -> bool:
+        return self._bad >= FAILING_ROUNDS
+
+    def may_give_up(self, now: float, is_diagnosed: bool = False) -> bool:
+        """Return whether this node should release the ENI, provided that the peer is better."""
+        has_lost_targets = self._bad >= LOST_ROUNDS and now - self._since >= self._holddown
+        may_retry = now - self._given_up_at >= self._retry_seconds
+        return bool(self._here) and (is_diagnosed or has_lost_targets) and may_retry
 
     def give_up(self, now: float) -> None:
         """Start releasing the ENI. If it is still here after RELEASE_SECONDS, the hold-down restarts from then."""
         self._given_up_at = now
         self._since = now + RELEASE_SECONDS
+        self._retry_seconds = min(2 * self._retry_seconds, MAX_RETRY_SECONDS)
+
+    def recover(self) -> None:
+        """End the backoff between releases, because traffic passes again."""
+        self._retry_seconds = RELEASE_SECONDS
 
     def is_giving_up(self, now: float) -> bool:
-        return self._given_up_at is not None and now - self._given_up_at < RELEASE_SECONDS
+        return now - self._given_up_at < RELEASE_SECONDS
 
 
 class Round:
-    """The result of one probe round. `trouble` describes an internal error, which counts as a failed round."""
+    """The result of one round.
 
-    def __init__(self, here: bool, answered: bool, other_is_good: bool = False, trouble: str = "") -> None:
-        self.here = here
+    answered: a target responded. None without targets.
+    has_failed: this node has a record of a path failure.
+    releases: the active node still fails, and the standby is better.
+    is_asked: the standby's peer reports a failure.
+    objection: why the standby should not take over, or "" if it should. None if this round did not check that.
+    trouble: an internal error, which counts as a failed round.
+    """
+
+    def __init__(self, answered: bool | None, has_failed: bool, trouble: str = "") -> None:
         self.answered = answered
-        self.other_is_good = other_is_good
+        self.has_failed = has_failed
+        self.releases = self.is_asked = False
+        self.objection: str | None = None
         self.trouble = trouble
 
 
 class Prober:
-    """Probe of the targets and of the peer's attribute. Blocks for half a second per unresponsive address."""
+    """Probe of the targets. Blocks for half a second per unresponsive one."""
 
-    def __init__(self, mac: str, ip: str, targets: Sequence[TcpProbe], endpoint: TcpProbe, name: str = PATH) -> None:
-        """Set up the probe. `name` is the name of the node attribute."""
+    def __init__(self, mac: str, ip: str, targets: Sequence[TcpProbe], endpoint: TcpProbe) -> None:
         self._mac = mac
         self._ip = ip
         self._targets = targets
-        self._name = name
         self._endpoint = endpoint  # a standby that cannot reach the EC2 endpoint could not take the ENI
 
-    def ask(self, here: bool, ask_other: bool) -> Round:
-        """Run one round. If it fails and `ask_other` is set, check whether the peer's attribute is GOOD."""
+    def ask(self, here: bool) -> bool:
+        """Return whether any target responds: to the NAT address if this node is active, else to the primary one."""
         source = self._ip if here else self._primary()
-        answered = source is not None and self._answered(source, here)
-        return Round(here, answered, ask_other and not answered and is_any_good(_query(self._name)))
-
-    def _answered(self, source: str, here: bool) -> bool:
+        if source is None:
+            return False
         for server in (*self._targets, self._endpoint):
             server.refresh()
         return any(server.answers(source) for server in self._targets) and (here or self._endpoint.is_reachable())
@@ -146,71 +173,170 @@ class Prober:
         return None if found is None else found.ip
 
 
-def is_any_good(output: str) -> bool:
-    """Return whether the output of `attrd_updater --query --all` shows a node whose attribute is GOOD."""
-    return f'value="{GOOD}"' in output.split()
+class Recheck:
+    """The schedule of a costly check that is repeated while a failure lasts."""
 
+    def __init__(self) -> None:
+        self._first, self._due = math.inf, -math.inf
 
-def _query(name: str) -> str:
-    """Return the attribute of all nodes, or "" on failure, so that the peer does not count as healthy."""
-    succeeded, output = attrd(["--name", name, "--query", "--all"], Deadline(QUERY_SECONDS))
-    return output if succeeded else ""
+    def begin_if_due(self, now: float) -> bool:
+        if now < self._due:
+            return False
+        self._first = min(self._first, now)
+        self._due = now + min(max(MIN_RECHECK_SECONDS, (now - self._first) / 4), MAX_RECHECK_SECONDS)
+        return True
 
 
 class UplinkCheck:
-    """Watcher component that runs the probes, publishes `path` and releases the ENI. `tick()` never blocks."""
+    """Watcher component that publishes `path`, keeps the record and releases the service. `tick()` never blocks.
+
+    ask: `Prober.ask`, or None without targets.
+    fails_over: whether a diagnosis causes a failover. It is recorded in any case.
+    """
 
     def __init__(
         self,
         health: UplinkState,
-        ask: Callable[[bool, bool], Round],
+        ask: Callable[[bool], bool] | None,
+        node: UplinkNode,
         attribute: Attribute,
         log: Log,
         now: Callable[[], float] = time.monotonic,
+        fails_over: bool = True,
     ) -> None:
         self.attribute = attribute
         self._health = health
         self._ask = ask
+        self._node = node
         self._log = log
         self._now = now
+        self._fails_over = fails_over
+        self._here: bool | None = None
+        self._diagnosis = ""
         self._due = 0.0
         self._background: Background[Round] = Background()
+        self._last: Round | None = None  # since this node became active or standby
+        self._objection: str | None = None
+        self._recheck = Recheck()
+        self._has_published = False
         self._last_warning = ""
 
-    def tick(self, here: bool) -> bool:
-        """Return whether this node is releasing the ENI or has just done so. `here` is whether it has the ENI."""
+    @property
+    def may_fail_back(self) -> bool:
+        return self._last is not None and not self._last.has_failed and self._health.value != LOST
+
+    def tick(self, here: bool, diagnosis: str = "") -> bool:
+        """Return whether this node is releasing the service or has just done so.
+
+        diagnosis: why the active node's clients get no replies, or "".
+        """
         now = self._now()
         self._health.place(here, now)
+        if here != self._here:
+            self._here, self._last, self._objection, self._recheck = here, None, None, Recheck()
+        if diagnosis != self._diagnosis:  # record it before an operator can react to it
+            self._diagnosis, self._due, self._recheck = diagnosis, now, Recheck()
         result = self._background.take(here)
         if result is not None:
-            self._handle_round(result, now)
+            self._handle_round(here, result, now)
         if self._background.thread is None and now >= self._due:
-            self._begin(here, now)
+            is_busy = self._ask or diagnosis or (self._last and self._last.is_asked)
+            self._due = now + (INTERVAL_SECONDS if is_busy else IDLE_SECONDS)
+            self._background.begin(here, lambda: self._run(here))
         self.attribute.tick()
         return self._health.is_giving_up(now)
 
-    def _begin(self, here: bool, now: float) -> None:
-        self._due = now + INTERVAL_SECONDS
-        # Wait until this node's attribute is LOST, so that any GOOD value must be the peer's.
-        ask_other = self._health.may_give_up(now) and self.attribute.settled == LOST
-        self._background.begin(here, lambda: self._run(here, ask_other))
-
-    def _run(self, here: bool, ask_other: bool) -> Round:
+    def _run(self, here: bool) -> Round:
         try:
-            return self._ask(here, ask_other)
+            result = Round(self._ask(here) if self._ask else None, bool(path_failure.read(self._node.service_id)))
+            if here:
+                self._check_active(result)
+            elif self._ask or self._fails_over:
+                self._check_standby(result)
         except Exception as error:  # a standby that cannot probe must not stay GOOD
-            return Round(here, False, trouble=f"{type(error).__name__}: {error}")
+            has_failed = bool(path_failure.read(self._node.service_id))
+            return Round(False if self._ask else None, has_failed, f"{type(error).__name__}: {error}")
+        return result
 
-    def _handle_round(self, result: Round, now: float) -> None:
-        self._health.count(result.answered)
-        value = self._health.value
+    def _check_active(self, result: Round) -> None:
+        diagnosis, lacks_targets = self._diagnosis, result.answered is False
+        if not (diagnosis or lacks_targets):
+            if result.has_failed and self._has_recovered(result):
+                path_failure.clear(self._node.service_id)
+                result.has_failed = False
+                self._log("notice", action="path", reason="client traffic passes on this node again")
+            return
+        # During a cutover, a switchover or a partition, the Elastic IP may be elsewhere. That is not this node's fault.
+        if cutover.pending() or not self._node.has_standby():
+            return
+        result.releases = self._should_release(lacks_targets)
+        if not result.has_failed and (diagnosis or result.releases or self._health.value == LOST):
+            path_failure.record(self._node.service_id, diagnosis or NO_TARGET_REASON)
+            result.has_failed = True
+
+    def _has_recovered(self, result: Round) -> bool:
+        now = self._now()
+        if self._health.is_giving_up(now) or cutover.awaits_address() or not self._recheck.begin_if_due(now):
+            return False
+        found = self._node.trace()
+        return bool(result.answered) if found is None else not found
+
+    def _should_release(self, lacks_targets: bool) -> bool:
+        node, now = self._node, self._now()
+        is_confirmed = lacks_targets and self._health.may_give_up(now)
+        is_suspected = self._is_diagnosed and self._health.may_give_up(now, is_diagnosed=True)
+        has_asked = self.attribute.settled in (LOST, FAILING)
+        if not ((is_confirmed or is_suspected) and has_asked and node.peer_state() == GOOD) or node.is_maintained():
+            return False
+        # The diagnosis may be from a shared outage that has just ended.
+        return is_confirmed or (bool(node.trace()) and node.peer_state() == GOOD and node.has_standby())
+
+    @property
+    def _is_diagnosed(self) -> bool:
+        return self._fails_over and bool(self._diagnosis)
+
+    def _check_standby(self, result: Round) -> None:
+        result.is_asked = self._node.peer_state() in (LOST, FAILING)
+        if not result.is_asked or result.answered is False:
+            return
+        if result.has_failed:
+            result.objection = "client traffic failed on this node, and has not passed here since"
+        elif self._last and self._last.is_asked and self._recheck.begin_if_due(self._now()):
+            result.objection = self._node.objection()
+
+    def _handle_round(self, here: bool, result: Round, now: float) -> None:
+        if result.is_asked and not (self._last and self._last.is_asked):
+            self._due, self._recheck = now, Recheck()  # this round only withdraws GOOD, because the check may be slow
+        if not result.is_asked or result.objection is not None:
+            self._objection = result.objection
+        self._last = result
+        if result.answered is not None:
+            self._health.count(result.answered)
+        if here and not result.has_failed:
+            self._health.recover()
+        value = self._active_state() if here else self._standby_state(result)
         if value is not None:
+            self._has_published = True
             self.attribute.set(Verdict(value, STATE_REASONS[value]))
-        self._warn_once(result.trouble or (NEVER_REACHED_WARNINGS[result.here] if self._health.is_mute else ""))
-        if result.other_is_good and self._health.may_give_up(now):
+        elif self._has_published:
+            self.attribute.set(Verdict(UNKNOWN, "this node neither requests nor offers a failover"))
+        objection = self._objection and f"the peer's path fails, but this node does not take over: {self._objection}"
+        self._warn_once(result.trouble or objection or (NEVER_REACHED_WARNINGS[here] if self._health.is_mute else ""))
+        if result.releases and self._health.may_give_up(now, self._is_diagnosed):
             self._health.give_up(now)
             # tests/faults/faults.yml matches this message in the journal.
             self._log("warning", action="path", reason="only the peer reaches the internet: this node releases the ENI")
+
+    def _active_state(self) -> int | None:
+        is_failing = self._is_diagnosed or self._health.is_failing
+        return FAILING if is_failing and self._health.value != LOST else self._health.value
+
+    def _standby_state(self, result: Round) -> int | None:
+        if self._health.value in (LOST, UNKNOWN):
+            return self._health.value
+        if result.is_asked:
+            return GOOD if self._objection == "" else None
+        return None if result.has_failed else self._health.value
 
     def _warn_once(self, reason: str) -> None:
         """Log a warning unless the previous round had the same one."""

@@ -236,7 +236,7 @@ def test_the_parts_act_for_their_own_service(begin: Begin, monkeypatch: pytest.M
     assert watcher.fast_path._find_link() == "ens6"
     monkeypatch.setattr(netlink.Netlink, "links", lambda self: [])
     assert watcher.fast_path._find_link() == ""
-    assert watcher.path._ask.__self__._name == "path-nat-b"
+    assert (watcher.path._node._name, watcher.path._node._service.name) == ("nat-a", "nat-b")
     assert watcher.check._interface_id == watcher.forwarding._service_id == OF_ZONES["elastic_ip"]
 
 

@@ -20,13 +20,18 @@ def wanted_after() -> Any:
     """Return a function that advances the clock of a healthy home node and returns its attribute `wanted`."""
     attribute, clock = Mock(written=0), Mock(return_value=0.0)
     attribute.set = lambda verdict: setattr(attribute, "written", verdict.value)
-    failback = Failback(300, attribute, clock)
+    node = Mock(**{"is_maintained.return_value": False, "is_starting.return_value": True})
+    failback = Failback(300, attribute, clock, is_maintained=node.is_maintained, is_starting=node.is_starting)
 
-    def after(seconds: float, ready: bool = True) -> int:
+    def after(seconds: float, ready: bool = True, here: bool = False) -> int:
         clock.return_value += seconds
-        failback.tick(False, True, ready)
+        failback.tick(here, not here, ready)
+        if failback._query.thread:
+            failback._query.thread.join()
+            failback.tick(here, not here, ready)
         return attribute.written
 
+    after.node = node
     after(0)
     return after
 
@@ -49,6 +54,22 @@ def test_a_request_expires_although_the_node_is_no_longer_ready(wanted_after: An
     assert wanted_after(300) == 1
     assert wanted_after(1, ready=False) == 1
     assert wanted_after(REQUEST_TIMEOUT_SECONDS, ready=False) == 0
+
+
+def test_failback_waits_for_the_end_of_maintenance_mode(wanted_after: Any) -> None:
+    is_maintained = wanted_after.node.is_maintained
+    is_maintained.return_value = True
+    assert not any(wanted_after(1) for _unused in range(399))
+    assert is_maintained.call_count == 10
+    is_maintained.return_value = False
+    assert wanted_after(10) == 1
+
+
+def test_failed_failbacks_back_off_until_one_succeeds(wanted_after: Any) -> None:
+    for delay, fails in ((300, True), (600, True), (1200, True), (2400, True), (3600, False), (300, False)):
+        assert [wanted_after(seconds) for seconds in (0, delay - 1, 1)] == [0, 0, 1]
+        wanted_after.node.is_starting.return_value = fails
+        assert [wanted_after(seconds, here=True) for seconds in (1, 30)] == [0, 0]
 
 
 def test_failback_waits_for_a_cutover(wanted_after: Any) -> None:

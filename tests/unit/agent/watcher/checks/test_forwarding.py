@@ -38,10 +38,10 @@ def times(*readings: tuple[int, int] | None, every: float = 10.0) -> list[float]
     return found
 
 
-def test_clients_that_ask_without_an_answer_are_noticed_within_half_a_minute() -> None:
-    assert times((100, 90), (200, 180), (300, 180), (400, 180), (500, 180)) == [30.0, 40.0]
+def test_clients_that_ask_without_an_answer_are_noticed_after_ten_seconds() -> None:
+    assert times((100, 90), (200, 180), (300, 180), (400, 180), (500, 180)) == [20.0, 30.0, 40.0]
     assert times((0, 0), (2, 0), (3, 0)) == [20.0]
-    assert times((900, 900), (10, 0), (20, 0), (30, 0)) == [30.0], "also after the rules were loaded anew"
+    assert times((900, 900), (10, 0), (20, 0), (30, 0)) == [20.0, 30.0], "also after the rules were loaded anew"
 
 
 @pytest.mark.parametrize(
@@ -57,7 +57,7 @@ def test_clients_that_ask_without_an_answer_are_noticed_within_half_a_minute() -
     ],
 )
 def test_what_is_no_reason_to_ask(readings: list[tuple[int, int] | None]) -> None:
-    assert times(*readings) == []
+    assert times(*readings, every=forwarding.INTERVAL_SECONDS) == []
 
 
 class World:
@@ -117,14 +117,14 @@ def test_it_is_over_where_a_trace_passes_though_nobody_asks(world: World) -> Non
 def test_dead_servers_raise_nothing_and_cost_little(world: World) -> None:
     world.works = False
     assert world.run(600) == []
-    assert 10 <= world.traces <= 20
+    assert 20 <= world.traces <= 30
 
 
 def test_it_goes_with_the_service(world: World) -> None:
     world.works, world.obstacle = False, FOUND
     assert world.run(45) == FOUND
     assert world.run(1, here=False) == []
-    assert world.run(25) == [], "a takeover is no reason"
+    assert world.run(14) == [], "a takeover is no reason"
     assert world.run(20) == FOUND
     world.watcher.close()
     assert findings.read("eni-1", findings.NOT_FORWARDING) == []
@@ -226,7 +226,7 @@ def traced(monkeypatch: pytest.MonkeyPatch, settings: Any) -> Any:
         here = {"faults": [], "link": "ens6", "rules": [], "chains": [], **found}
         view = netconfig.View(netconfig.netlink.Link(3, "ens6", "02:00:00:00:00:01", True, True), [], [], [], {}, True)
         monkeypatch.setattr(trace, "_client", lambda settings: CLIENT)
-        monkeypatch.setattr(trace, "_resolve", lambda name, port: here.get("addresses", [SERVER]))
+        monkeypatch.setattr(trace, "_resolve", lambda *_unused: here.get("addresses", [SERVER]))
         monkeypatch.setattr(syn_probe, "connect", lambda *_unused: stage)
         monkeypatch.setattr(netconfig, "read_view", lambda config: view)
         monkeypatch.setattr(netconfig, "faults", lambda view, config: here["faults"])
@@ -269,6 +269,20 @@ def test_a_connection_that_passes_has_no_obstacle(traced: Any) -> None:
     assert traced(PASSED) is None
 
 
+@pytest.mark.parametrize(("alive", "url", "passes"), [(3, "", True), (9, "", True), (9, "https://a.example", False)])
+def test_dead_addresses_or_an_ec2_outage_are_no_obstacle(
+    monkeypatch: pytest.MonkeyPatch, settings: Any, alive: int, url: str, passes: bool
+) -> None:
+    def resolve(name: str, *_unused: float) -> list[str]:
+        return [f"192.0.2.{number}" for number in ([9] if name == "checkip.amazonaws.com" else [1, 2, 3])]
+
+    monkeypatch.setattr(trace, "_client", lambda settings: CLIENT)
+    monkeypatch.setattr(trace, "_resolve", resolve)
+    stages = {f"192.0.2.{alive}": PASSED}
+    monkeypatch.setattr(syn_probe, "connect", lambda mac, client, server: stages.get(server[0], UNANSWERED))
+    assert (trace.find(settings, url) is None) == passes
+
+
 def test_a_urls_server_is_asked(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
     asked = list[str]()
     monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
@@ -298,6 +312,19 @@ def test_the_active_host_tells_it_with_its_remedy() -> None:
     assert (trouble.kind, trouble.level, trouble.remedy) == ("not-forwarding", "critical", "remove it")
     assert trouble.text == "nat-a: a chain drops them"
     assert 'evernat_trouble{pair="nat",kind="not-forwarding",level="critical"} 1\n' in list(metrics.lines([found]))
+
+
+def test_a_standby_with_a_path_failure_is_reported_and_stays_a_last_resort() -> None:
+    found = seen("nat-a")
+    assert found.cluster
+    found.cluster.home = "nat-b"
+    for host in found.cluster.hosts.values():
+        host.attributes["path-failed"] = "1"
+    (trouble,) = troubles.find(found)
+    assert (trouble.kind, trouble.host, trouble.level) == ("path-failed", "nat-b", "warning")
+    assert "failback is suspended" in trouble.text
+    assert "run evernat move nat-b;" in trouble.remedy
+    assert troubles.is_ready(found, "nat-b")
 
 
 def test_the_standby_tells_it_by_what_the_monitor_said(
@@ -373,7 +400,7 @@ def test_the_watcher_takes_from_a_trace_what_blocks_its_own_service(monkeypatch:
     ]
     assert run.call_args.args == (["/usr/local/bin/evernat", "trace", "--json"], forwarding.TRACE_SECONDS)
     run.return_value.stdout = "half of an answer"
-    assert forwarding.trace("nat-b") == []
+    assert forwarding.trace("nat-b") is None
 
 
 def test_ec2_is_asked_where_clients_get_no_answers_and_once_where_none_comes(world: World) -> None:
@@ -426,7 +453,7 @@ def test_the_counters_are_read_once_in_an_interval(world: World) -> None:
 
 def test_a_silence_that_was_harmless_begins_anew(world: World) -> None:
     world.works = False
-    world.run(35)
+    world.run(20)
     assert world.traces == 1
     world.run(600, asks=0)
     assert world.traces == 1

@@ -1,14 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the internet access check: how one node evaluates its probes, and when two nodes fail over."""
+"""Test the internet access check: how one node evaluates its probes. test_uplink_failover.py has two nodes."""
 
 from __future__ import annotations
 
-import random
 import socket
-import subprocess
 import time
-from typing import Any, Callable
+from typing import Any
 from unittest.mock import Mock
 
 import pytest
@@ -16,7 +14,6 @@ from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from evernat.kernel import netconfig
 from evernat.pacemaker import ocf
-from evernat.pacemaker.names import PATH
 from evernat.watcher.agent import AGENT as WATCH
 from evernat.watcher.checks import uplink
 from evernat.watcher.decision import BARRED, Observations, ProbeThresholds, Verdict, decide
@@ -63,7 +60,7 @@ def test_what_a_host_makes_of_its_rounds(here: bool, rounds: str, value: int | N
     [
         (True, "+-----", HOLDDOWN, True),
         (True, "+-----", HOLDDOWN - 1, False),  # it has only just come
-        (True, "-----", HOLDDOWN, False),  # the fault came with it
+        (True, "-----", HOLDDOWN, True),  # the peer's record keeps a fault from bouncing
         (True, "+----", HOLDDOWN, False),
         (True, "+-----+", HOLDDOWN, False),
         (False, "+++++-----", HOLDDOWN, False),  # there is nothing to give up
@@ -101,110 +98,6 @@ def test_the_judgement_of_a_host_that_gives_up() -> None:
         assert verdict.value == BARRED
 
 
-@pytest.mark.parametrize(
-    ("output", "good"),
-    [
-        ('name="path" host="nat-a" value="0"\nname="path" host="nat-b" value="1"\n', True),
-        ('name="path" host="nat-a" value="0"\nname="path" host="nat-b" value="2"\n', False),
-        ('name="path" host="nat-a" value="0"\n', False),  # the ring is cut: nothing is known of the other host
-        ('name="path" host="nat-a" value="0"\nname="path" host="nat-b" value="10"\n', False),
-        ("", False),
-    ],
-)
-def test_the_other_hosts_attribute(output: str, good: bool) -> None:
-    assert uplink.is_any_good(output) is good
-
-
-# two hosts
-
-
-class Pair:
-    """Two hosts' healths, the attributes as Pacemaker has them, and an ENI that goes where it is free to go."""
-
-    ATTRIBUTE_SECONDS = 1.0  # from a host's finding to the other one's knowledge
-
-    def __init__(self, seed: int, answers: Callable[[str, bool, float], bool], ring_is_cut: bool = False) -> None:
-        self.answers = answers  # of a host, by the ENI or by the primary link, at a time
-        self.ring_is_cut = ring_is_cut
-        self.holder = "a"
-        self.moves = 0
-        self.healths = {host: uplink.UplinkState(HOLDDOWN) for host in "ab"}
-        self.told: dict[str, list[tuple[float, int]]] = {host: [] for host in "ab"}
-        phase = random.Random(seed)
-        self.due = {host: phase.uniform(0, uplink.INTERVAL_SECONDS) for host in "ab"}
-
-    def run(self, seconds: float) -> None:
-        step = 0.25
-        for tick in range(int(seconds / step)):
-            for each in "ab":
-                self._work(each, tick * step)
-
-    def _work(self, host: str, now: float) -> None:
-        here, health = host == self.holder, self.healths[host]
-        health.place(here, now)
-        if now < self.due[host]:
-            return
-        self.due[host] = now + uplink.INTERVAL_SECONDS
-        asks = health.may_give_up(now)
-        answered = self.answers(host, here, now)
-        health.count(answered)
-        if health.value is not None:
-            self.told[host].append((now, health.value))
-        other = "b" if host == "a" else "a"
-        if asks and not answered and health.may_give_up(now) and self._is_known_good(other, now):
-            health.give_up(now)
-            self.holder = other
-            self.moves += 1
-
-    def _is_known_good(self, host: str, now: float) -> bool:
-        known = (value for at, value in reversed(self.told[host]) if at <= now - self.ATTRIBUTE_SECONDS)
-        return not self.ring_is_cut and next(known, None) == uplink.GOOD
-
-
-def moves(answers: Callable[[str, bool, float], bool], seconds: float = 4000.0, **more: Any) -> list[int]:
-    """For several phases between the two hosts' rounds."""
-    found = []
-    for seed in range(12):
-        pair = Pair(seed, answers, **more)
-        pair.run(seconds)
-        found.append(pair.moves)
-    return found
-
-
-def test_a_path_that_one_host_alone_has_lost_is_one_move() -> None:
-    assert set(moves(lambda host, by_eni, now: host == "b" or not by_eni or now < 1000)) == {1}
-
-
-@pytest.mark.parametrize("lasts", [1.0, 3.0, 8.0, 11.0, 30.0, 300.0])
-def test_an_outage_that_both_see_moves_nothing(lasts: float) -> None:
-    assert set(moves(lambda host, by_eni, now: not 1000 <= now < 1000 + lasts, 1500)) == {0}
-
-
-@pytest.mark.parametrize("late", [-3.0, 3.0])
-def test_nor_does_one_that_begins_and_ends_elsewhere_first(late: float) -> None:
-    def answers(host: str, by_eni: bool, now: float) -> bool:
-        shift = late if host == "b" else 0.0
-        return not 1000 + shift <= now < 1100 + shift
-
-    assert set(moves(answers, 1500)) == {0}
-
-
-def test_a_fault_that_follows_the_interface_is_one_move_and_no_bouncing() -> None:
-    assert set(moves(lambda host, by_eni, now: not by_eni or now < 1000, 10000)) == {1}
-
-
-def test_nothing_is_given_up_soon_after_it_came() -> None:
-    assert set(moves(lambda host, by_eni, now: host == "b" or now < 100, 500)) == {0}
-
-
-def test_a_standby_without_internet_on_its_primary_link_gets_nothing() -> None:
-    assert set(moves(lambda host, by_eni, now: by_eni and now < 1000)) == {0}
-
-
-def test_with_the_ring_cut_nothing_is_given_up() -> None:
-    assert set(moves(lambda host, by_eni, now: host == "b" or now < 1000, ring_is_cut=True)) == {0}
-
-
 # the rounds
 
 
@@ -229,15 +122,20 @@ class Rounds:
         self.answered = True
         self.other_is_good = False
         self.trouble: Exception | None = None
-        self.asked_other = 0
-        self.attribute = FakeAttribute()
-        self.path = uplink.UplinkCheck(uplink.UplinkState(holddown), self._ask, self.attribute, log, lambda: self.now)  # type: ignore[arg-type]
+        self.node = Mock(service_id="eni-1", is_maintained=lambda: False)
+        self.node.peer_state.side_effect = lambda: uplink.GOOD if self.other_is_good else None
+        self.attribute: Any = FakeAttribute()
+        state = uplink.UplinkState(holddown)
+        self.path = uplink.UplinkCheck(state, self._ask, self.node, self.attribute, log, lambda: self.now)
 
-    def _ask(self, here: bool, ask_other: bool) -> uplink.Round:
-        self.asked_other += ask_other
+    @property
+    def asked_other(self) -> int:
+        return self.node.peer_state.call_count
+
+    def _ask(self, here: bool) -> bool:
         if self.trouble:
             raise self.trouble
-        return uplink.Round(here, self.answered, ask_other and self.other_is_good)
+        return self.answered
 
     def run(self, rounds: int, here: bool = True) -> bool:
         """Whether it is given up after so many rounds."""
@@ -292,10 +190,10 @@ def test_a_fault_of_ours_leaves_no_standby_good(log: Recorder) -> None:
 @pytest.mark.parametrize("here", [True, False])
 def test_targets_that_never_answer_are_told_once_and_move_nothing(log: Recorder, here: bool) -> None:
     rounds = Rounds(log)
-    rounds.answered, rounds.other_is_good = False, True
+    rounds.answered = False
     assert not rounds.run(50, here)
-    assert rounds.attribute.settled == uplink.UNKNOWN
-    assert rounds.asked_other == 0
+    assert rounds.attribute.settled == (uplink.FAILING if here else uplink.UNKNOWN)
+    assert rounds.path.may_fail_back
     assert [(level, fields["reason"]) for level, fields in log.lines] == [
         ("warning", uplink.NEVER_REACHED_WARNINGS[here])
     ]
@@ -313,7 +211,7 @@ def test_they_are_told_again_where_the_interface_went(log: Recorder) -> None:
 
 
 def test_while_the_own_attribute_may_still_be_good_nobody_is_asked(log: Recorder) -> None:
-    """It would be taken for the other host's."""
+    """The standby checks nothing until it sees the failure."""
     rounds = Rounds(log)
     rounds.run(3)
     rounds.answered, rounds.other_is_good = False, True
@@ -332,11 +230,11 @@ def test_a_round_that_was_asked_elsewhere_does_not_count(log: Recorder) -> None:
 
 
 def test_rounds_that_hang_hold_up_nobody(log: Recorder) -> None:
-    def hang(here: bool, ask_other: bool) -> uplink.Round:
+    def hang(here: bool) -> bool:
         time.sleep(30)
-        return uplink.Round(here, True, False)
+        return True
 
-    made = uplink.UplinkCheck(uplink.UplinkState(0), hang, FakeAttribute(), log)  # type: ignore[arg-type]
+    made = uplink.UplinkCheck(uplink.UplinkState(0), hang, Mock(), FakeAttribute(), log)  # type: ignore[arg-type]
     began = time.monotonic()
     for _unused in range(20):
         assert not made.tick(True)
@@ -357,12 +255,12 @@ def test_any_target_that_answers_will_do(monkeypatch: pytest.MonkeyPatch) -> Non
         open_way, dead = way_to(listener.getsockname()[1]), way_to(closed.getsockname()[1])
         closed.close()
         made = uplink.Prober("02:00:00:00:00:01", "127.0.0.1", [dead, open_way], dead)
-        assert vars(made.ask(True, False)) == vars(uplink.Round(here=True, answered=True))
-        assert uplink.Prober("02:00:00:00:00:01", "127.0.0.1", [dead], open_way).ask(True, False).answered is False
+        assert made.ask(True)
+        assert uplink.Prober("02:00:00:00:00:01", "127.0.0.1", [dead], open_way).ask(True) is False
         primary = type("Primary", (), {"ip": "127.0.0.1", "link": "lo"})()
         monkeypatch.setattr(netconfig, "read_primary", lambda mac: primary)
         # A standby that cannot reach the EC2 endpoint could not take the ENI.
-        assert made.ask(False, False).answered is False
+        assert made.ask(False) is False
 
 
 def test_a_host_without_an_address_has_no_answer(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -372,9 +270,9 @@ def test_a_host_without_an_address_has_no_answer(monkeypatch: pytest.MonkeyPatch
         made = uplink.Prober("02:00:00:00:00:01", "127.0.0.1", [way], way)
         primary = type("Primary", (), {"ip": "127.0.0.1", "link": "lo"})()
         monkeypatch.setattr(netconfig, "read_primary", lambda mac: primary)
-        assert made.ask(False, False).answered is True
+        assert made.ask(False) is True
         monkeypatch.setattr(netconfig, "read_primary", lambda mac: None)
-        assert made.ask(False, False).answered is False
+        assert made.ask(False) is False
 
 
 def test_a_target_that_has_moved_is_not_lost(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -411,29 +309,10 @@ def test_a_target_that_has_moved_is_not_lost(monkeypatch: pytest.MonkeyPatch) ->
         assert len(resolved) == 2
 
 
-def test_a_path_that_has_just_come_back_is_not_given_up(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(uplink, "_query", lambda name: 'name="path" host="nat-b" value="1"')
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        way = way_to(listener.getsockname()[1])
-        made = uplink.Prober("02:00:00:00:00:01", "127.0.0.1", [way], way)
-        assert not made.ask(True, True).other_is_good
-    assert made.ask(True, True).other_is_good
-    assert not made.ask(True, False).other_is_good
-
-
 def test_the_source_address_is_the_probes_own() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         assert way_to(listener.getsockname()[1]).answers("127.0.0.7")
         assert listener.accept()[1][0] == "127.0.0.7"
-
-
-@pytest.mark.parametrize("failure", [FileNotFoundError(2, "no"), subprocess.TimeoutExpired("attrd_updater", 2.0)])
-def test_an_attribute_daemon_that_is_away_tells_of_nobody(monkeypatch: pytest.MonkeyPatch, failure: Exception) -> None:
-    def fail(*arguments: Any, **options: Any) -> None:
-        raise failure
-
-    monkeypatch.setattr(subprocess, "run", fail)
-    assert uplink._query(PATH) == ""
 
 
 # in the agent
@@ -479,22 +358,10 @@ def test_what_was_known_of_the_other_path_is_forgotten_when_the_interface_comes(
 
 
 def test_the_targets_are_asked_once_in_an_interval_and_the_attribute_is_looked_after_each_time(log: Recorder) -> None:
-    ask, attribute, now = Mock(return_value=uplink.Round(True, True)), Mock(), [0.0]
-    path = uplink.UplinkCheck(uplink.UplinkState(0.0), ask, attribute, log, lambda: now[0])
+    ask, attribute, now = Mock(return_value=True), Mock(), [0.0]
+    path = uplink.UplinkCheck(uplink.UplinkState(0.0), ask, Mock(), attribute, log, lambda: now[0])
     for now[0] in range(100, 110):
         path.tick(True)
         if path._background.thread is not None:
             path._background.thread.join()
     assert (ask.call_count, attribute.tick.call_count) == (10 / uplink.INTERVAL_SECONDS, 10)
-
-
-@pytest.mark.parametrize(("value", "is_good"), [(0, False), (1, True)])
-def test_pacemaker_tells_how_the_other_host_is(monkeypatch: pytest.MonkeyPatch, value: int, is_good: bool) -> None:
-    attrd, silent = Mock(return_value=(True, f'name="path" host="nat-b" value="{value}"')), Mock()
-    silent.answers.return_value = False
-    monkeypatch.setattr(uplink, "attrd", attrd)
-    assert uplink.Prober("02:00:00:00:00:01", "127.0.0.1", [silent], silent).ask(True, True).other_is_good == is_good
-    assert (attrd.call_args.args[0], silent.refresh.call_count) == (["--name", "path", "--query", "--all"], 2)
-    assert attrd.call_args.args[1].left() <= uplink.QUERY_SECONDS
-    attrd.return_value = False, attrd.return_value[1]
-    assert uplink._query(PATH) == "", "what a query that failed has printed counts for nothing"

@@ -542,11 +542,14 @@ class Request(Attribute):
 def test_a_service_is_asked_back_once_its_home_has_been_well_for_long_enough(log: Recorder) -> None:
     time = [0.0]
     request = Request("wanted-nat-a", log)
-    home = Failback(300, request, lambda: time[0])
+    home = Failback(300, request, lambda: time[0], is_maintained=lambda: False, is_starting=lambda: False)
 
     def after(seconds: float, here: bool = False, served: bool = True, ready: bool = True) -> int | None:
         time[0] += seconds
         home.tick(here, served, ready)
+        if home._query.thread:
+            home._query.thread.join()
+            home.tick(here, served, ready)
         return request.written
 
     assert after(0) is None
@@ -559,7 +562,7 @@ def test_a_service_is_asked_back_once_its_home_has_been_well_for_long_enough(log
     assert after(2) == 1
     assert after(REQUEST_TIMEOUT_SECONDS - 1) == 1
     assert after(2) == 0  # Pacemaker has forgotten it, or could not fulfil it
-    assert after(299) == 0
+    assert after(599) == 0
     assert after(2) == 1
     assert after(1, here=True) == 0
     assert after(1) == 0  # it has left again: from the beginning
