@@ -8,7 +8,7 @@ import json
 import socket
 import time
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import Any
 
 import pytest
@@ -23,7 +23,7 @@ from lab.vpc.fabric import SERVER_ADDRESSES
 
 KIND = "not-forwarding"
 SECONDS = 60.0  # within which it is to be named
-SILENT_SECONDS, INTERVAL = 20.0, 10.0  # of the watcher: clients without an answer, and between two looks
+SILENT_SECONDS, INTERVAL = 10.0, 5.0  # of the watcher: clients without an answer, and between two looks
 CLOSED_PORT = 81
 
 
@@ -75,16 +75,31 @@ WAYS: dict[str, tuple[Callable[[PairUnderTest], AbstractContextManager[None]], s
 }  # fmt: skip
 
 
-def named(pair: PairUnderTest, host: str) -> list[dict[str, Any]]:
+@contextmanager
+def opted_out(pair: PairUnderTest) -> Iterator[None]:
+    """Set the parameter that `cluster_path_failover: false` sets."""
+
+    def change(*options: str) -> None:
+        pair.run(pair.holder, "crm_resource", "--resource=watch", *options)
+        pair.run(pair.holder, "crm_resource", "--wait")
+
+    change("--set-parameter=path_failover", "--parameter-value=false")
+    try:
+        yield
+    finally:
+        change("--delete-parameter=path_failover")
+
+
+def named(pair: PairUnderTest, host: str, kind: str = KIND) -> list[dict[str, Any]]:
     told = json.loads(pair.run(host, "evernat", "status", "--json", check=False))
-    return [each for each in told["troubles"] if each["kind"] == KIND]
+    return [each for each in told["troubles"] if each["kind"] == kind]
 
 
 @pytest.mark.parametrize("way", WAYS)
 def test_clients_that_are_cut_off_are_noticed(pair: PairUnderTest, way: str) -> None:
     cut, words = WAYS[way]
     holder = pair.holder
-    with pair.traffic(), pair.moves() as moves:
+    with nullcontext() if cut is network_acl else opted_out(pair), pair.traffic(), pair.moves() as moves:
         with cut(pair):
             began = time.monotonic()
             wait_for("it is named", lambda: bool(named(pair, holder)), SECONDS, lambda: "nothing is")
@@ -101,8 +116,25 @@ def test_clients_that_are_cut_off_are_noticed(pair: PairUnderTest, way: str) -> 
             seen = "blocks TCP and UDP replies" if cut is network_acl else words
             assert any(seen in line for line in failures(run.output)), run.tail(60)
         wait_for("it is over", lambda: not named(pair, holder), SECONDS, lambda: str(named(pair, holder)))
-    assert moves == [], "a move would not help"
+    assert moves == [], "the fault is shared, or the failover is turned off"
     assert "nat-try" not in pair.run(holder, "ip", "-brief", "link")
+
+
+def test_a_fault_of_the_active_node_moves_the_floating_eni(pair: PairUnderTest) -> None:
+    old, new = pair.holder, pair.standby
+    with pair.traffic() as traffic, WAYS["a table that forwards nothing"][0](pair):
+        began = time.monotonic()
+        traffic.wait_until_flowing(began + SECONDS, since=began + 1, probes=5)
+        print(f"downtime: {time.monotonic() - began:.0f} s")
+        assert pair.holder == new
+        wait_for("it is reported", lambda: bool(named(pair, new, "path-failed")), SECONDS, lambda: "it is not")
+    pair.run(old, "evernat", "move", timeout=2 * SECONDS)
+
+    def attributes() -> str:
+        return pair.run(old, "crm_mon", "-1A")
+
+    wait_for("traffic clears the record", lambda: "path-failed" not in attributes(), SECONDS, attributes)
+    assert pair.holder == old
 
 
 def test_without_any_client_verify_and_site_find_it(pair: PairUnderTest) -> None:
@@ -124,7 +156,7 @@ def test_without_any_client_verify_and_site_find_it(pair: PairUnderTest) -> None
 
 def test_clients_that_ask_dead_servers_alone_raise_nothing(pair: PairUnderTest) -> None:
     """Counters can't tell that from a way that is cut. So the host asks a server that is known to answer."""
-    end = time.monotonic() + SILENT_SECONDS + 4 * INTERVAL
+    end = time.monotonic() + SILENT_SECONDS + 10 * INTERVAL
     while time.monotonic() < end:
         with netns.enter(pair.lab.fabric.namespace("client"), socket.socket) as client:
             client.settimeout(1.0)

@@ -30,7 +30,7 @@ ALLOW_PEER_TRAFFIC_FIX = (
 # In a fix, {host} is the node's name, {ports} the replication ports, and {port} the word "port" or "ports". The other
 # placeholders are attributes of `Service`, such as the Pacemaker resource ID. A suggested command must never break
 # connections or NAT, whatever the cluster's state (see tests/unit/agent/health/test_catalog_fixes.py).
-# {key} is fixes.OTHER_KEY, and {only} the option that limits `evernat move` to the service.
+# {key} is fixes.OTHER_KEY.
 KINDS = {
     UNSERVED: (CRITICAL, "run crm_mon -1rf to see what Pacemaker waits for"),
     "broken": (
@@ -85,7 +85,7 @@ KINDS = {
     "path": (WARNING, "check the subnet's route to the internet gateway, its network ACL and the Elastic IP"),
     "path-failed": (
         WARNING,
-        "fix the cause (journalctl -t 'watch({watcher})' on {host}), then run evernat move {host}{only};"
+        "see journalctl -t 'watch({watcher})' on {host}; fix the cause and switch over to {host} manually,"
         " or replace that instance",
     ),
     "fencing": (

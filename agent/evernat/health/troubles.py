@@ -132,7 +132,6 @@ def _ports(snapshot: Snapshot) -> dict[str, str]:
 def _find_remedy(trouble: Trouble, snapshot: Snapshot) -> None:
     """Set the default fix for a problem's kind, or a better one if waiting suffices or the default would not help."""
     names = {**vars(snapshot.service), **_ports(snapshot), "host": trouble.host or "HOST"}
-    names["only"] = snapshot.service.name and f" --service {snapshot.service.name}"
     names["key"] = fixes.OTHER_KEY[snapshot.tool]
     trouble.remedy = trouble.remedy or _default_remedy(trouble.kind, snapshot.tool).format(**names)
     if trouble.kind in ("no-cluster", "no-quorum") and snapshot.uptime < BOOT_SECONDS:

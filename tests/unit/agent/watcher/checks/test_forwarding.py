@@ -323,7 +323,7 @@ def test_a_standby_with_a_path_failure_is_reported_and_stays_a_last_resort() -> 
     (trouble,) = troubles.find(found)
     assert (trouble.kind, trouble.host, trouble.level) == ("path-failed", "nat-b", "warning")
     assert "failback is suspended" in trouble.text
-    assert "run evernat move nat-b;" in trouble.remedy
+    assert "switch over to nat-b" in trouble.remedy
     assert troubles.is_ready(found, "nat-b")
 
 
