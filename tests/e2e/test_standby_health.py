@@ -99,6 +99,25 @@ def test_a_switchover_right_after_the_change_harms_no_client(services: Services)
     assert services.holders()["nat-a"] == "nat-a"
 
 
+def test_a_gray_failure_moves_the_traffic_and_suspends_failback(services: Services) -> None:
+    lab = services.lab
+
+    def lose_internet() -> None:
+        lab.fabric.isolate(lab.pair()[0], ["internet", "api"], 100.0, "secondary")
+        wait_reported(services, lab.pair()[1], "failback is suspended")
+
+    seen = services.play(lose_internet, lab.account.zones[:1])
+    print(seen)
+    assert harmed(seen, 60_000) == {}
+    assert services.holders()["nat-a"] == "nat-b"
+    services.bring_home()
+
+    def attributes() -> str:
+        return services.pair.run(lab.pair()[0], "crm_mon", "-1A")
+
+    wait_for("traffic clears the record", lambda: "path-failed" not in attributes(), LIMIT, attributes)
+
+
 def test_both_nodes_report_a_partition(services: Services) -> None:
     first, second = services.lab.pair()
     with dropped(services, 0):

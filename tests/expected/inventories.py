@@ -65,6 +65,7 @@ NUMBERS = {
     "cluster_stop_timeout": 61,
     "cluster_monitor_interval": 7,
     "cluster_check_interval": 302,
+    "cluster_path_failover": False,
     "cluster_path_holddown": 601,
     "cluster_stickiness": 1001,
     "cluster_migration_threshold": 4,

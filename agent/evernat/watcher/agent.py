@@ -177,8 +177,10 @@ def _daemon_problem(call: Call) -> str:
 
 def _replace_daemon(call: Call, trouble: str) -> None:
     """Replace a dead or hung daemon, keeping its attributes. Raises Failure."""
+    last = read_beat(_heartbeat_file(call))
     start(_with_short_deadline(call))
-    if not call.settings.path_targets:  # the new daemon would not withdraw the old one's request or offer
+    if last is not None and last.path is not None and not call.settings.path_targets:
+        # The new daemon would not withdraw the old one's request for a failover, or its offer.
         attrd(["--name", call.settings.attribute_like(PATH), "--delete"], call.deadline)
     _data_path(call).record_repair()
     call.log("warning", action=call.action, repaired=trouble, seconds=call.deadline.spent())

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 import socket
+import threading
 from types import SimpleNamespace
 from typing import Any
 from unittest.mock import Mock
@@ -36,17 +37,14 @@ DROPPED = Blocker("a chain drops them", "remove it")
 def test_one_service_that_is_blocked_is_enough(
     found: list[Any], passes: list[bool], code: int, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    outcomes = iter(found)
-
-    def find(settings: Any, url: str) -> Blocker | None:
-        outcome = next(outcomes)
+    def find(outcome: Any, url: str) -> Blocker | None:
         if isinstance(outcome, Exception):
             raise outcome
         return outcome
 
     monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
     monkeypatch.setattr(trace, "find", find)
-    services = [(SimpleNamespace(name=f"nat-{place}"), None) for place, _outcome in enumerate(found)]
+    services = [(SimpleNamespace(name=f"nat-{place}"), outcome) for place, outcome in enumerate(found)]
     monkeypatch.setattr(trace.snapshot, "settings_here", lambda: services)
     assert trace.main(["--json"]) == code
     assert [each["passes"] for each in json.loads(capsys.readouterr().out)] == passes
@@ -64,11 +62,21 @@ def test_it_plays_a_client_of_its_own_service(monkeypatch: pytest.MonkeyPatch, n
         trace._client(Mock(private_ip="10.0.1.102", ip_elsewhere="10.0.1.102", data_path="router"))
 
 
+def test_a_name_server_that_hangs_delays_no_trace(monkeypatch: pytest.MonkeyPatch) -> None:
+    is_over = threading.Event()
+    monkeypatch.setattr(socket, "getaddrinfo", lambda *_unused: is_over.wait(60) and [])
+    resolver.cache_address("known.example", "192.0.2.2")
+    assert trace._resolve("known.example", 443) == ["192.0.2.2"]
+    with pytest.raises(OSError, match="could not be resolved"):
+        trace._resolve("new.example", 443, 0.01)
+    is_over.set()
+
+
 def test_the_last_good_address_stands_in_for_a_name_server(monkeypatch: pytest.MonkeyPatch) -> None:
-    known = {"known.example": "192.0.2.2"}
+    known = {"known.example": ["192.0.2.2"]}
     answers = [[(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("192.0.2.1", 443))], OSError, OSError]
     monkeypatch.setattr(socket, "getaddrinfo", Mock(side_effect=answers))
-    monkeypatch.setattr(resolver, "cached_address", known.get)
+    monkeypatch.setattr(resolver, "cached_addresses", known.get)
     assert [trace._resolve("known.example", 443) for _unused in range(2)] == [["192.0.2.1"], ["192.0.2.2"]]
     socket.getaddrinfo.assert_called_with("known.example", 443, socket.AF_INET, socket.SOCK_STREAM)
     with pytest.raises(OSError, match=r"^$"):
@@ -119,11 +127,16 @@ def test_people_read_the_obstacle_with_its_remedy_and_need_root(
 
 
 def test_people_read_of_each_service_also_what_the_watcher_knows(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
-    monkeypatch.setattr(trace, "find", Mock(side_effect=[None, None, ProbeUnavailable("one"), ProbeUnavailable("two")]))
-    monkeypatch.setattr(trace, "_drift_blocker", Mock(side_effect=[DROPPED, None]))
-    monkeypatch.setattr(
-        trace.snapshot, "settings_here", lambda: [(SimpleNamespace(name=name), None) for name in "abcd"]
-    )
+    together = threading.Barrier(4, timeout=30)  # the diagnosis must not take longer with more egress IPs
+
+    def find(name: str, url: str) -> None:
+        together.wait()
+        if name in "cd":
+            raise ProbeUnavailable("one" if name == "c" else "two")
+
+    monkeypatch.setattr(trace, "find", find)
+    monkeypatch.setattr(trace, "_drift_blocker", {"a": DROPPED}.get)
+    monkeypatch.setattr(trace.snapshot, "settings_here", lambda: [(SimpleNamespace(name=n), n) for n in "abcd"])
     monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
     assert trace.main([]) == BLOCKED
     said = capsys.readouterr()

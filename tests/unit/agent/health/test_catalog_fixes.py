@@ -98,7 +98,7 @@ def all_wrong(found: Snapshot) -> None:
     pair = found.cluster
     assert pair
     for host in pair.hosts.values():
-        host.attributes.update(replica="0", path="0", barred="2")
+        host.attributes.update({"path-failed": "1"}, replica="0", path="0", barred="2")
         host.standby, host.watches, host.failed, host.monitor_message = (
             True,
             False,

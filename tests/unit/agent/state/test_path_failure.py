@@ -5,10 +5,25 @@
 from __future__ import annotations
 
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from evernat.state import path_failure
+from evernat.watcher import agent
+
+
+def test_the_monitor_publishes_the_record(monkeypatch: pytest.MonkeyPatch) -> None:
+    cib = {"barred-a": "1"}
+    monkeypatch.setattr(agent, "read_beat", lambda path: Mock(value=1, replica=None, path=None))
+    monkeypatch.setattr(agent, "attributes_in_cib", lambda host, deadline: cib)
+    call = Mock(settings=Mock(attribute="barred-a", attribute_like="{}-a".format, service_id="eni-1"))
+    assert agent._missing_attributes(call) == {}
+    path_failure.record("eni-1", "no replies")
+    assert agent._missing_attributes(call) == {"path-failed-a": 1}
+    cib["path-failed-a"] = "1"
+    path_failure.clear("eni-1")
+    assert agent._missing_attributes(call) == {"path-failed-a": None}
 
 
 @pytest.mark.parametrize("is_disk_writable", [True, False])

@@ -50,7 +50,16 @@ def test_each_part_is_told_what_a_round_saw(here: bool, answers: bool) -> None:
     loop.probes.configure_mock(**{"is_here.return_value": here, "ask.return_value": (answers, True)})
     loop.round(time.monotonic())
     told = {name: part.tick.call_args.args for name, part in parts.items()}
-    assert told == {name: (here,) if name in ("path", *LOOKS) else (here, answers) for name in parts}
+    assert told.pop("path") == (here, loop.forwarding.diagnosis)
+    assert told == {name: (here,) if name in LOOKS else (here, answers) for name in told}
+
+
+@pytest.mark.parametrize("has_path", [False, True])
+def test_a_node_with_a_path_failure_requests_no_failback(has_path: bool) -> None:
+    loop = watcher(failback=Mock(), path=Mock(may_fail_back=has_path))
+    loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (True, True)})
+    loop.round(time.monotonic())
+    assert loop.failback.tick.call_args.args == (False, True, has_path)
 
 
 @pytest.mark.parametrize(

@@ -49,6 +49,11 @@ def test_node_ids_default_to_the_positions() -> None:
     assert found["second_addresses"] == ["169.254.70.4", "169.254.70.2", "169.254.70.7"]
 
 
+def test_only_the_opt_out_of_path_failover_changes_the_watcher() -> None:
+    assert "path_failover" not in plan(settings(), "nat-a")["kept"][0]["watcher_parameters"]
+    assert plan(settings(path_failover=False), "nat-a")["kept"][0]["watcher_parameters"]["path_failover"] == "false"
+
+
 def test_a_setting_without_a_use_is_not_told() -> None:
     of_watcher = plan(settings(path_targets=[]), "nat-a")["kept"][0]["watcher_parameters"]
     assert (of_watcher["path_targets"], of_watcher["path_holddown"]) == ("", "")

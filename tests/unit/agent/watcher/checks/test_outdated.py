@@ -105,7 +105,9 @@ def test_terraform_causes_neither_an_alert_nor_a_switchover(cluster: Cluster) ->
     assert cluster.poll() == (False, [], False)
 
 
-@pytest.mark.parametrize("attributes", [{"replica-nat-a": "0"}, {"path-nat-a": "0"}, {"taken-back": "9"}, {}])
+@pytest.mark.parametrize(
+    "attributes", [{"replica-nat-a": "0"}, {"path-nat-a": "0"}, {"path-failed-nat-a": "1"}, {"taken-back": "9"}, {}]
+)
 def test_an_outdated_node_keeps_the_clients_if_the_peer_is_unfit(cluster: Cluster, attributes: dict[str, str]) -> None:
     cluster.peer("new", 2 * UPTIME)
     cluster.peer_attributes.update(attributes)
