@@ -29,6 +29,7 @@ cluster_check_interval: 120
 cluster_repair_drift: [source_dest_check, delete_on_termination, elastic_ip, route]
 cluster_path_targets: ["checkip.amazonaws.com:443"]
 cluster_path_holddown: 300
+cluster_path_failover: false
 cluster_stickiness: 500
 cluster_migration_threshold: 2
 cluster_failure_timeout: 50

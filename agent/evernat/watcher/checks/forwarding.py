@@ -40,7 +40,7 @@ TRACE_SECONDS = 30.0  # timeout for `evernat trace`
 # The output of `evernat-router counters`. `left` counts the connection attempts that were forwarded.
 COUNTERS_PATTERN = re.compile(r"asked=(\d+) left=\d+ answered=(\d+)")
 
-SAMPLE_SECONDS = 1.5 * INTERVAL_SECONDS  # the baseline uses every second reading, because smaller samples are noisier
+SAMPLE_SECONDS = 2 * INTERVAL_SECONDS  # the baseline uses every second reading, because smaller samples are noisier
 RECENT_SECONDS = 30.0  # period over which the ratio of replies to attempts is measured
 HISTORY_SECONDS = 600.0  # period over which the usual connection rate is measured
 # An idle period is an anomaly once this many connections should have arrived. By chance, that happens 1 time in 3,000.
@@ -99,7 +99,7 @@ class TrafficBaseline:
         """Record the counters and return whether traffic has changed as it would if clients were blocked."""
         if now < self._due:
             return False
-        self._due = now + SAMPLE_SECONDS
+        self._due = now + SAMPLE_SECONDS - INTERVAL_SECONDS / 2  # tolerates jitter
         self.gets_fewer = self.is_low = False
         found = COUNTERS_PATTERN.search(counters)
         if found is None:  # an earlier release's rules have no counters

@@ -12,7 +12,7 @@ import pytest
 from evernat.watcher.checks import forwarding
 from evernat.watcher.checks.forwarding import TrafficBaseline
 
-EVERY = int(forwarding.INTERVAL_SECONDS)
+EVERY = int(forwarding.SAMPLE_SECONDS)
 MINUTE, HOUR = 60, 3600
 DAY, WEEK = 24 * HOUR, 7 * 24 * HOUR
 Clients = Callable[[int], tuple[float, float]]  # by the second: connections in a second, and the share that is answered
