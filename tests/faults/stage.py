@@ -43,6 +43,7 @@ CONFIGURATION = "/etc/corosync/corosync.conf"
 SCHEDULER_INPUTS = "var/lib/pacemaker/pengine"
 FENCE_SECONDS = 45.0  # in addition to the fencing delays: boto3, the calls, and a shutdown timeout of 30 s
 REPAIRS = "/run/evernat-e*-*.path"  # the agents' records of recent repairs
+PATH_FAILURES = "/var/lib/evernat/path-failure-* /run/evernat-*.path-failure"
 # Variables of the collection. The short drift check interval makes changes in EC2 visible within a case.
 FENCING_ON = "cluster_fencing=aws"
 CHECKS_OFTEN = "cluster_check_interval=10"
@@ -196,10 +197,13 @@ class Stage:
         self.pair.restore()
 
     def _forget_repairs(self) -> None:
-        """Reset the repair counts between cases, because the agents report a third repair within 15 minutes."""
+        """Reset the repair counts between cases, because the agents report a third repair within 15 minutes.
+
+        Also clear the records of path failures, which would block the next case's failback or failover.
+        """
         for instance in self.pair.lab.pair():
             with contextlib.suppress(HostError):  # the node is off, and its boot clears them
-                self.pair.run(instance, "sh", "-c", f"rm -f {REPAIRS}")
+                self.pair.run(instance, "sh", "-c", f"rm -f {REPAIRS} {PATH_FAILURES}")
 
     def _inject(self, steps: Sequence[Step], observer: Observer, traffic: Traffic | None) -> None:
         """Inject the steps' faults, each after or during the previous one."""
