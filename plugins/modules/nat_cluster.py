@@ -74,9 +74,11 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ansible.module_utils.basic import AnsibleModule
+from ansible_collections.evernat.aws.plugins.module_utils._impl import probed_resources
 from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import parse_status
 
 POLL_SECONDS = 0.5  # between polls
+UNMANAGED_SECONDS = 30  # the longest time for which a change keeps Pacemaker from managing a resource
 # Exit codes of the script in the option `patch`.
 CIB_SAME_EXIT_CODE = 0
 CIB_DIFFERS_EXIT_CODE = 1
@@ -169,17 +171,51 @@ class Cluster:
             self._module.warn(f"The CIB schema could not be upgraded: {(errors or output).strip()}")
 
     def change(self, program: str) -> None:
-        """Patch the CIB. A patch fails if another node changed the CIB after the comparison, so compare again then."""
+        """Patch the CIB. A patch fails if another node changed the CIB after the comparison, so compare again then.
+
+        A resource that Pacemaker would restart needlessly is unmanaged until a probe has recorded its new parameters.
+        That equals a reload, because each action of the agents reads the current parameters.
+        """
         end = time.monotonic() + self._timeout
+        is_probed = False
         while patch := self.compare(program):
+            unmanaged = [] if is_probed else self._unmanage(patch)
             result = CommandResult(*self._module.run_command(["cibadmin", "--patch", "--xml-pipe"], data=patch))
             if result.code == 0:
-                return
+                if not unmanaged:
+                    return
+                self._probe_again(unmanaged)
+                is_probed = True
+                continue  # the next patch makes them managed again
             if time.monotonic() >= end:
                 self._fail(
                     f"The CIB could not be patched within {self._timeout} s", result.errors.strip() or _output(result)
                 )
             time.sleep(POLL_SECONDS)
+
+    def _unmanage(self, patch: str) -> list[probed_resources.Probe]:
+        probes = probed_resources.needlessly_restarted(self.wait_for_election(), patch)
+        for probe in probes:
+            xml = probed_resources.unmanaged_until(probe.resource, time.time() + UNMANAGED_SECONDS)
+            command = ["cibadmin", "--modify", "--scope", "resources", "--xml-text", xml]
+            result = CommandResult(*self._module.run_command(command))
+            if result.code:
+                self._fail(f"The change was not applied, because it would restart {probe.resource}", _output(result))
+        return probes
+
+    def _probe_again(self, probes: Sequence[probed_resources.Probe]) -> None:
+        def is_done(cib: CommandResult) -> bool:
+            new = {each.resource for each in probed_resources.probes(cib.output) if each not in probes}
+            return all(each.resource in new for each in probes)
+
+        for probe in probes:
+            refresh = ["crm_resource", "--refresh", "--resource", probe.resource, "--node", probe.node]
+            self._module.run_command(refresh)
+        seconds = min(self._timeout, UNMANAGED_SECONDS)
+        if not is_done(self._wait(["cibadmin", "--query"], is_done, seconds)):
+            self._module.warn(
+                f"Pacemaker did not probe the changed resources within {seconds} s, and may restart them."
+            )
 
     def wait_until_served(self, command: str) -> None:
         result = self._wait(
@@ -191,9 +227,9 @@ class Cluster:
             served = f"The cluster did not provide NAT within {self._timeout} s"
             self._fail(f"{served}. `evernat status` reports", troubles or _output(result))
 
-    def _wait(self, command: list[str], is_done: Callable[[CommandResult], bool]) -> CommandResult:
+    def _wait(self, command: list[str], is_done: Callable[[CommandResult], bool], seconds: int = 0) -> CommandResult:
         """Run the command at least once, until `is_done` or the timeout, and return its last result."""
-        end = time.monotonic() + self._timeout
+        end = time.monotonic() + (seconds or self._timeout)
         while True:
             result = CommandResult(*self._module.run_command(command))
             if is_done(result) or time.monotonic() >= end:

@@ -25,9 +25,8 @@
 - name: Configure and start the cluster resources
   ansible.builtin.import_tasks: configure/resources.yml
 
-# Change the Corosync key only after the resources are configured, because the change restarts Pacemaker. If Pacemaker finds resources running when it
-# starts, it treats those probes as failures. Until such a resource next starts, a parameter change restarts it instead of reloading it, which would
-# cause a few seconds of downtime.
+# Change the Corosync key only after the resources are configured, because the change restarts Pacemaker. It then cannot reload a running resource,
+# so nat_cluster would have to suspend failover briefly (plugins/module_utils/_impl/probed_resources.py).
 - name: Change the key of the running cluster
   ansible.builtin.include_tasks: configure/new_key.yml
   when: __cluster_changes_key_last and not ansible_check_mode

@@ -118,3 +118,73 @@ def test_a_node_that_another_one_has_removed_counts_as_removed(known: str, fails
 def test_a_reload_that_collides_with_another_one_is_retried(tmp_path: Path) -> None:
     module = Changing({"corosync-cfgtool": [BROKEN, NO_DIFFERENCE]})
     assert "failed" not in module.run(nat_cluster, reread=str(tmp_path / "read"), timeout=5)
+
+
+def cib(call: int = 5, operation: str = "monitor", code: int = 0, crmd: str = "1797547335") -> tuple[int, str, str]:
+    """Return a CIB with this last operation of eip-a on nat-a."""
+    sets = "".join(
+        f'<instance_attributes id="eip-a-{each}"><nvpair id="{each}-subnet" name="subnet"/>'
+        f'<nvpair id="{each}-peer_ip" name="peer_ip"/></instance_attributes>'
+        for each in ("params", "on-nat-a", "on-nat-b")
+    )
+    text = f"""<cib dc-uuid="1"><configuration><resources><primitive id="eip-a">{sets}</primitive></resources>
+        </configuration><status><node_state uname="nat-a" crmd="{crmd}">
+        <lrm_resource id="eip-a" provider="evernat" type="eip">
+        <lrm_rsc_op id="eip-a_last_failure_0" operation="monitor" interval="0" call-id="5" rc-code="0"/>
+        <lrm_rsc_op id="eip-a_last_0" operation="{operation}" interval="0" call-id="{call}" rc-code="{code}"
+        op-force-restart="  subnet gateway  "/></lrm_resource></node_state></status></cib>"""
+    return 0, text, ""
+
+
+def diff(*changes: str) -> tuple[int, str, str]:
+    """Return a patch. Each change has an operation, a parameter set and a parameter."""
+    text = ""
+    for operation, where, name in map(str.split, changes):
+        path = f"/cib/configuration/resources/primitive[@id='eip-a']/instance_attributes[@id='eip-a-{where}']"
+        if operation == "create":
+            text += f'<change operation="create" path="{path}"><nvpair name="{name}"/></change>'
+        else:
+            text += f"""<change operation="{operation}" path="{path}/nvpair[@id='{where}-{name}']"/>"""
+    return 1, f"<diff>{text}</diff>", ""
+
+
+RELOADABLE = "modify params peer_ip"
+
+
+@pytest.mark.parametrize(
+    ("last", "changes", "is_protected"),
+    [
+        ({}, [RELOADABLE], True),
+        ({"code": 190}, ["delete on-nat-a peer_ip"], True),
+        ({}, ["create params route_tables", "move params subnet", "modify on-nat-b subnet"], True),
+        ({}, [RELOADABLE, "modify on-nat-a subnet"], False),
+        ({}, [RELOADABLE, "create params gateway"], False),
+        ({}, ["modify on-nat-b peer_ip"], False),
+        ({"operation": "start"}, [RELOADABLE], False),
+        ({"crmd": "online"}, [RELOADABLE], True),
+        ({"crmd": "0"}, [RELOADABLE], False),
+        ({"code": 7}, [RELOADABLE], False),
+    ],
+    ids=str,
+)
+def test_a_probed_resource_is_unmanaged_during_a_reloadable_change(
+    last: dict[str, Any], changes: list[str], is_protected: bool
+) -> None:
+    answers = [*[cib(**last)] * 3, cib(-1, code=193), cib(9)]
+    module = Changing({"sh -c": [*[diff(*changes)] * 2, diff()], "cibadmin --query": answers})
+    assert "failed" not in module.run(nat_cluster, timeout=5, **PATCH)
+    steps = " ".join(command.split()[1] for command in module.commands[5:])
+    protected = "--modify --patch --refresh --query --query --query -c --patch"
+    assert (steps, module.warnings) == (protected if is_protected else "--patch", [])
+
+
+def test_a_resource_is_managed_again_if_its_probe_does_not_finish() -> None:
+    module = Changing({"sh -c": [*[diff(RELOADABLE)] * 2, diff()], "cibadmin --query": [cib()]})
+    module.run(nat_cluster, timeout=0, **PATCH)
+    assert (len(module.patches), len(module.warnings)) == (2, 1)
+
+
+def test_nothing_is_patched_if_the_restart_cannot_be_prevented() -> None:
+    module = Changing({"sh -c": [diff(RELOADABLE)], "cibadmin --query": [cib()], "cibadmin --modify": [BROKEN]})
+    assert module.run(nat_cluster, timeout=0, **PATCH)["msg"].endswith("would restart eip-a: broken")
+    assert module.patches == []
