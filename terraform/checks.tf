@@ -82,6 +82,10 @@ resource "terraform_data" "inputs" {
       condition     = length(local.conntrack_problems) == 0
       error_message = join("\n", [for problem in local.conntrack_problems : "settings.${problem}"])
     }
+    precondition {
+      condition     = length(local.routing_problems) == 0
+      error_message = join("\n", [for problem in local.routing_problems : "settings.${problem}"])
+    }
     postcondition {
       condition     = length(local.zones) == 0 || self.input == local.topology
       error_message = "This cluster was created with ${self.input}, and cannot change to ${local.topology}: that would interrupt the NAT and can release its Elastic IPs. Restore failover and the number of zones, or create a second cluster and move the routes to it: see \"Change the topology\" in the module's documentation."

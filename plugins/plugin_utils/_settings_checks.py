@@ -19,7 +19,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import gateway_ids, webhook
-from ansible_collections.evernat.aws.plugins.plugin_utils import _router_conntrack, _router_nat64
+from ansible_collections.evernat.aws.plugins.plugin_utils import _router_conntrack, _router_nat64, _routing_numbers
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress import settings as egress_settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._node_ids import NODE_IDS
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
@@ -50,9 +50,6 @@ HOST_PORT_PATTERN = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*:[1-9][0-9]{0,4}\Z")
 CLEAR_TEXT_URL_PATTERN = re.compile(r"http://(?!(localhost|127(\.[0-9]+){3}|\[::1\])([:/]|\Z))", re.IGNORECASE)
 # Free text, except for characters that are unsafe in corosync.conf or on a command line.
 CLUSTER_NAME_PATTERN = re.compile(r"[^\s\x00-\x1f'\"$`{}\\#][^\x00-\x1f'\"$`{}\\]*\Z")
-# Linux routing table numbers.
-DEFAULT_TABLE = 100
-RESERVED_TABLES = (253, 254, 255)
 CLOUDWATCH_NAMESPACE_PATTERN = re.compile(r"(?!AWS/)[A-Za-z0-9_./#-][A-Za-z0-9_./#:-]{0,254}\Z")
 SNS_TOPIC_PATTERN = re.compile(r"arn:[a-z-]+:sns:[a-z0-9-]+:[0-9]{12}:[A-Za-z0-9_.-]+\Z")
 
@@ -109,9 +106,9 @@ def _router_values(settings: Settings) -> Iterable[str]:
     yield from (f"router_client_cidrs: {problem}" for problem in messages if problem)
     if not 0 < settings["mark"] < 256:
         yield f"router_mark: {settings['mark']} is not in 1 to 255."
-    table = settings.get("table", DEFAULT_TABLE)
-    if table in RESERVED_TABLES or not 0 < table < 2**32:
-        yield f"router_table is {table}: it must be above 0, and Linux uses 253 to 255 itself."
+    if any(service.get("mark") == settings["mark"] for service in settings.get("services") or ()):
+        yield f"router_mark: {settings['mark']} already marks the clients of an egress IP. Choose a number below 70."
+    yield from _routing_numbers.router_problems(settings, _routing_numbers.tunnel_nodes({"router": settings}))
     yield from _router_conntrack.problems(settings.get("conntrack") or {}, settings.get("replication", True))
     yield from _router_nat64.problems(settings)
     yield from egress_settings.problems(settings.get("egress"))
@@ -121,13 +118,9 @@ def check_across_roles(settings: Mapping[str, Settings]) -> Iterable[str]:
     """Check that the roles router and cluster agree, if both are in `settings`, which is keyed by role."""
     if not {"router", "cluster"} <= settings.keys():
         return
-    table = settings["router"].get("table", DEFAULT_TABLE)
-    cluster_table = settings["cluster"].get("route_table", DEFAULT_TABLE)
-    if table != cluster_table:
-        yield (
-            f"router_table is {table}, and cluster_route_table is {cluster_table}: both are the number of the"
-            " interface's routing table. Set them to the same number."
-        )
+    router, nodes = settings["router"], _routing_numbers.tunnel_nodes(settings)
+    problems = [*_routing_numbers.router_problems(router, nodes)]  # again, now that the topology is known
+    yield from problems or _routing_numbers.mismatches(router, settings["cluster"], nodes)
 
 
 def gateway_warnings(roles: Mapping[str, Settings]) -> list[str]:

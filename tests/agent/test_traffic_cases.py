@@ -16,6 +16,8 @@ from small_clusters import CLUSTERS, render
 from small_vpc import PUBLIC_IPS, SPOKE_CIDR, Vpc, small_vpc
 from traffic_cases import CASES, TCP, UDP, Flow, exchange
 
+from evernat.kernel import netconfig
+
 pytestmark = pytest.mark.root
 
 LIBRARIES = ("libnetfilter-cthelper0", "libnetfilter-queue1")  # of conntrackd
@@ -52,3 +54,37 @@ def test_a_network_has_nat_while_the_nodes_disagree_about_its_zone(tmp_path: Pat
     with small_vpc(f"traffic-{os.getpid()}", render(CLUSTERS["two_azs"], tmp_path, b=earlier)) as vpc:
         flows = exchange(Flow(vpc, protocol, zone=zone, is_spoke=True) for zone in "ab" for protocol in (TCP, UDP))
         assert {flow.source[0] for flow in flows} == {PUBLIC_IPS["a"]}
+
+
+def faults(vpc: Vpc) -> str:
+    config = vpc.config("a", "a")
+    return "; ".join(netconfig.faults(vpc.on("a", netconfig.read_view, config), config))
+
+
+@pytest.mark.parametrize("cluster", ["elastic_ip"])
+def test_the_monitor_reports_only_rules_that_divert_all_clients(vpc: Vpc) -> None:
+    diverting = {
+        "lookup 101": "routed to evernat",
+        **dict.fromkeys(("blackhole", "prohibit", "unreachable"), "dropped"),
+    }
+    for rule, result in diverting.items():
+        vpc.ip("a", f"rule add priority 7 {rule}")
+        assert f"client packets (fwmark 0x46) are {result} instead" in faults(vpc)
+        vpc.ip("a", "rule delete priority 7")
+    for rule in ("to 11.0.0.0/8", "from 198.18.0.0/15", "iif lo", "fwmark 0x100/0x100"):
+        vpc.ip("a", f"rule add priority 7 {rule} blackhole")
+        assert faults(vpc) == "", rule
+        vpc.ip("a", "rule delete priority 7")
+
+
+@pytest.mark.parametrize("cluster", ["elastic_ip"])
+def test_a_repair_restores_nat_after_the_tunnels_rule_has_moved_up(vpc: Vpc) -> None:
+    """A deployment changes router_rule_priority before cluster_rule_priority."""
+    config = vpc.config("a", "a")
+    vpc.ip("a", "rule add priority 52 fwmark 0x46/0xff lookup 101")
+    assert "routed to evernat" in faults(vpc)
+    vpc.on("a", netconfig.configure, config)
+    assert faults(vpc) == ""
+    assert Flow(vpc, UDP).exchange().source[0] == PUBLIC_IPS["a"]
+    vpc.on("a", netconfig.tear_down, config)
+    assert "0x46/0xff lookup 100" not in vpc.shell("a", "ip rule").stdout

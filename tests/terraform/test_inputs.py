@@ -106,6 +106,10 @@ REFUSED = {
     "image of another architecture": (lambda net: one(net, image_id=DEBIAN_13_AMI), "is for x86_64"),
     "unknown image": (lambda net: one(net, image_id="ami-0123456789abcdef0"), "There is no AMI ami-0123456789abcdef0"),
     "too little memory": (lambda net: one(net, instance_types=["t4g.small", "t4g.nano"]), "less than 1 GiB of memory"),
+    "rule priority": (
+        lambda net: one(net, failover="elastic_ip", settings={"cluster_rule_priority": 200}),
+        "settings.router_rule_priority is 100, and cluster_rule_priority is 200",
+    ),
     "conntrack entry": (
         lambda net: one(net, settings={"router_conntrack": {"nf_conntrack_max": Expression('sensitive("1M")')}}),
         'settings.router_conntrack: nf_conntrack_max is "1M": it must be a whole number from 1 to',

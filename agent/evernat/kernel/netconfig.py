@@ -34,6 +34,9 @@ PLACEHOLDER_ADDRESS = "169.254.69.69"
 UDEV_SECONDS = 1.0  # maximum wait for udev to rename a link; that takes a few ms, and the old name also works
 RENAME_ATTEMPTS = 5  # maximum attempts to read or configure a link if udev renames it meanwhile
 REQUIRED_SYSCTLS = {"forwarding": 1, "rp_filter": 2, "send_redirects": 0}  # the required per-link sysctl values
+# Sources and destinations for route lookups; no packet is sent. A user's rule for some networks must not count as a
+# fault, so one lookup that leads to the ENI suffices.
+SAMPLE_PACKETS = (("198.18.0.1", "11.0.0.1"), ("22.0.0.1", "214.0.0.1"))
 STRICT_RP_FILTER = "1"  # strict rp_filter drops packets that arrive on a different link than the return route uses
 
 
@@ -129,7 +132,7 @@ class PermanentLinkConfig(LinkConfig):
         if link is not None and link.group == self.mark:
             kernel.set_group(link.index, 0)
         if self.mark is not None:
-            kernel.delete_rule(self.clients_rule(""))
+            kernel.delete_rule(Rule(self.table, netlink.ANY_PRIORITY, mark=self.mark))  # see _ensure_rules
         found = [address for address in kernel.addresses() if address.ip == self.ip]
         for address in found:
             _unless_gone(kernel.delete_address, address)
@@ -138,7 +141,10 @@ class PermanentLinkConfig(LinkConfig):
 
 
 class View:
-    """A snapshot of the kernel state for one link. If the link is absent, the other fields are empty."""
+    """A snapshot of the kernel state for one link. If the link is absent, the other fields are empty.
+
+    misrouted: what the kernel does with a marked client packet, unless it forwards it through this link.
+    """
 
     def __init__(
         self,
@@ -148,6 +154,7 @@ class View:
         rules: list[Rule],
         sysctls: Mapping[str, str],
         snat: bool,
+        misrouted: str = "",
     ) -> None:
         self.link = link
         self.addresses = addresses
@@ -155,6 +162,7 @@ class View:
         self.rules = rules
         self.sysctls = sysctls
         self.snat = snat
+        self.misrouted = misrouted
 
     def has_address(self, ip: str | None) -> bool:
         return any(address.ip == ip for address in self.addresses)
@@ -188,9 +196,18 @@ def read_view(config: LinkConfig) -> View:
                 before, link = link, find_link(config.mac, kernel.links())
                 if _is_same(before, link):
                     break
-        return View(before, addresses, routes, rules, _sysctls(before), _has_snat(config))
+            misrouted = "" if config.mark is None else _misrouted(kernel, before, config.mark)
+        return View(before, addresses, routes, rules, _sysctls(before), _has_snat(config), misrouted)
     except OSError as error:
         raise HostError(f"the kernel's state could not be read: {error}") from error
+
+
+def _misrouted(kernel: Netlink, link: Link, mark: int) -> str:
+    for source, destination in SAMPLE_PACKETS:
+        index = kernel.forwards_to(link.index, source, destination, mark)
+        if index == link.index:
+            return ""
+    return next((f"routed to {each.name}" for each in kernel.links() if each.index == index), "dropped")
 
 
 def tracked_address(mark: int | None) -> str | None:
@@ -231,7 +248,13 @@ def faults(view: View, config: LinkConfig) -> list[str]:
     for rule in _rules(config, link.name):
         if not any(_same_rule(rule, present) for present in view.rules):
             found.append(f"routing rule {_selector(rule)} lookup {rule.table} is missing")
-    return found + _forwarding_faults(view, link.name, config)
+    found += _forwarding_faults(view, link.name, config)
+    if view.misrouted and not found:  # most of the other faults also affect the lookup
+        found.append(
+            f"client packets (fwmark {config.mark:#x}) are {view.misrouted} instead of leaving through {link.name}:"
+            f" another routing rule or route overrides the default route of table {config.table}"
+        )
+    return found
 
 
 def _forwarding_faults(view: View, link: str, config: LinkConfig) -> list[str]:
@@ -424,9 +447,18 @@ def _rules(config: LinkConfig, link: str | None) -> list[Rule]:
 
 
 def _ensure_rules(kernel: Netlink, config: LinkConfig, rules: list[Rule]) -> None:
+    """Add the missing rules. A rule for a mark must precede the one that sends the same mark into the tunnel.
+
+    The configured priorities ensure that, except while a deployment has changed only one of the two.
+    """
     present = kernel.rules()
     for rule in rules:
-        if not any(_same_rule(rule, other) for other in present):
+        same_mark = [each for each in present if rule.mark is not None and each.plain and each.mark == rule.mark]
+        tunnel = next((each for each in same_mark if each.table != rule.table and each.priority > 0), None)
+        effective = present[: present.index(tunnel)] if tunnel else present
+        if not any(_same_rule(rule, other) for other in effective):
+            if tunnel:
+                rule.priority = min(rule.priority, tunnel.priority - 1)
             kernel.add_rule(rule)
 
 

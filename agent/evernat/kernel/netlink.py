@@ -53,6 +53,7 @@ IFLA_INET_CONF = 1
 LINK_SYSCTLS = {"forwarding": 1, "send_redirects": 6, "rp_filter": 8}
 IFA_LOCAL = 2
 RTA_DST, RTA_OIF, RTA_GATEWAY, RTA_PRIORITY, RTA_PREFSRC, RTA_METRICS, RTA_TABLE = 1, 4, 5, 6, 7, 8, 15
+RTA_SRC, RTA_IIF, RTA_MARK = 2, 3, 16
 RTAX_MTU = 2
 FRA_SRC, FRA_IIFNAME, FRA_PRIORITY, FRA_FWMARK, FRA_TABLE, FRA_FWMASK, FRA_PROTOCOL = 2, 3, 6, 10, 15, 16, 21
 MARK_MASK = 0xFF  # the bits of the packet mark that evernat uses
@@ -66,6 +67,7 @@ RTNH_F_ONLINK = 4
 FR_ACT_TO_TBL = 1
 FIB_RULE_INVERT = 2
 MAIN_TABLE = 254
+ANY_PRIORITY = -1  # for deleting rules
 INGRESS, EGRESS = 0xFFFFFFF2, 0xFFFFFFF3  # the tc parent handles of a link's filters
 TCA_OPTIONS, TCA_U32_PCNT = 2, 9
 
@@ -83,6 +85,8 @@ NFTA_EXPR_NAME, NFTA_EXPR_DATA = 1, 2
 NFTA_NAT_TYPE = 1
 NFT_NAT_SNAT = 0
 
+# The results of a lookup that ends without a route, or at one of the type unreachable, prohibit or blackhole.
+NO_ROUTE_ERRORS = (errno.ENETUNREACH, errno.EHOSTUNREACH, errno.EACCES, errno.EINVAL)
 MAX_ERRNO = 4095  # the kernel's own limit
 REPLY_TIMEOUT_SECONDS = 2.0
 DUMP_ATTEMPTS = 5  # how often to request a dump that the kernel marks as interrupted by a change
@@ -217,6 +221,21 @@ class Netlink:
         """Return the IPv4 routing rules that select a table."""
         return _each(_rule, self._dump(RTM_GETRULE, struct.pack("=BBBBBBBBI", socket.AF_INET, 0, 0, 0, 0, 0, 0, 0, 0)))
 
+    def forwards_to(self, index: int, source: str, destination: str, mark: int) -> int | None:
+        """Return the outgoing link's index for a marked packet that arrives on link `index`; None if it is dropped."""
+        body = struct.pack("=BBBBBBBBI", socket.AF_INET, 32, 32, 0, 0, 0, 0, 0, 0)
+        body += attribute(RTA_SRC, socket.inet_aton(source)) + attribute(RTA_DST, socket.inet_aton(destination))
+        body += attribute(RTA_IIF, struct.pack("=i", index)) + attribute(RTA_MARK, struct.pack("=I", mark))
+        kind, _unused, answer = next(self._answers(self._send(RTM_GETROUTE, body, NLM_F_REQUEST)))
+        if kind != NLMSG_ERROR:
+            return _each(_route, [answer])[0].index
+        try:
+            raise_if_error(answer)
+        except OSError as error:
+            if error.errno not in (*NO_ROUTE_ERRORS, errno.EXDEV, errno.ENODEV):  # or rp_filter, or a vanished link
+                raise
+        return None
+
     def wait_for_event(self, seconds: float) -> None:
         """Wait at most `seconds` for a message from the subscribed multicast groups."""
         self._socket.settimeout(max(seconds, 0.001))
@@ -276,9 +295,11 @@ class Netlink:
             self._request(RTM_NEWRULE, _rule_body(rule) + maker, NLM_F_CREATE | NLM_F_EXCL)
 
     def delete_rule(self, rule: Rule) -> None:
-        """Delete a rule if it exists."""
+        """Delete a rule if it exists. With ANY_PRIORITY, delete each copy of it."""
         with contextlib.suppress(FileNotFoundError):
             self._request(RTM_DELRULE, _rule_body(rule))
+            while rule.priority == ANY_PRIORITY:  # until the kernel finds none
+                self._request(RTM_DELRULE, _rule_body(rule))
 
     def _change_link(self, index: int, change: bytes) -> None:
         self._request(RTM_NEWLINK, struct.pack("=BxHiII", 0, 0, index, 0, 0) + change)
@@ -499,7 +520,8 @@ def _rule_body(rule: Rule) -> bytes:
     prefix = 32 if rule.source else 0
     body = struct.pack("=BBBBBBBBI", socket.AF_INET, 0, prefix, 0, 0, 0, 0, FR_ACT_TO_TBL, 0)
     body += attribute(FRA_TABLE, struct.pack("=I", rule.table))
-    body += attribute(FRA_PRIORITY, struct.pack("=I", rule.priority))
+    if rule.priority != ANY_PRIORITY:
+        body += attribute(FRA_PRIORITY, struct.pack("=I", rule.priority))
     if rule.source:
         body += attribute(FRA_SRC, socket.inet_aton(rule.source))
     if rule.link:

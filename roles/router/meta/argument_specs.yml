@@ -128,11 +128,15 @@ argument_specs:
       router_table:
         type: int
         default: 100
-        description: Number of the NAT ENI's routing table. O(evernat.aws.cluster#role:main:cluster_route_table) must have the same value.
+        description: >-
+          Number of the NAT ENI's routing table. O(evernat.aws.cluster#role:main:cluster_route_table) must have the same value.
+          Elastic IP failover also uses the next number, or the next three with three or more nodes.
       router_rule_priority:
         type: int
         default: 100
-        description: Priority of the NAT ENI's first routing rule. The second one has the next number.
+        description: >-
+          Priority of the NAT ENI's first routing rule. The others have the next two numbers.
+          Give O(evernat.aws.cluster#role:main:cluster_rule_priority) the same value.
       router_mark:
         type: int
         default: 0x45

@@ -205,6 +205,30 @@ def test_both_roles_have_the_same_routing_table(name: str) -> None:
     assert judged({**PAIR, "router_table": 150, "cluster_route_table": 150}).problems == []
 
 
+@pytest.mark.parametrize(
+    ("given", "refused_in"),
+    [
+        ({"cluster_rule_priority": 102}, "single ring"),
+        ({"router_rule_priority": 50}, "single ring"),
+        ({"cluster_rule_priority": 101}, ""),
+        ({"router_rule_priority": 32763}, ""),
+        ({"router_rule_priority": 32764}, "single ring"),
+        ({"router_rule_priority": 32765}, "floating single ring"),
+        ({"router_rule_priority": -1}, "floating single ring"),
+        ({"router_table": 252, "cluster_route_table": 252}, "single ring"),
+        ({"router_table": 250, "cluster_route_table": 250}, "ring"),
+        ({"router_table": 249, "cluster_route_table": 249}, ""),
+    ],
+    ids=str,
+)
+def test_harmful_routing_numbers_are_refused_before_provisioning(given: dict[str, int], refused_in: str) -> None:
+    ring = [{"name": name, "route_table_ids": [f"rtb-0123456{name}"]} for name in "abc"]
+    topologies = {"floating": {}, "single": {"provision_failover": "elastic_ip"}, "ring": {"provision_hosts": ring}}
+    for name, topology in topologies.items():
+        problems = judged({**PAIR, **topology, **given}).problems
+        assert [next(iter(given)) in each for each in problems] == [True] * (name in refused_in), (name, problems)
+
+
 def test_a_role_by_itself_has_any_routing_table() -> None:
     known = {"eni_ip": "10.0.1.100", "eni_mac": "02:00:00:00:00:64", "client_cidrs": ["10.0.2.0/24"], "table": 150}
     given = inside("router", {f"router_{name}": value for name, value in known.items()})

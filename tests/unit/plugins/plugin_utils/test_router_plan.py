@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import plan
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import check_without_host
 from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils._pair.model.test_pair import in_a_ring, look
 
 SHARED: dict[str, Any] = {
@@ -107,3 +108,18 @@ def test_marks_and_tunnel_addresses_follow_the_node_ids() -> None:
     assert (found["node_id"], found["tunnel"]["mac"]) == (4, "02:45:00:00:00:04")
     assert [neighbour["gateway"] for neighbour in found["neighbours"]] == ["169.254.69.2", "169.254.69.7"]
     assert (103, "169.254.70.2", "169.254.69.7") in found["detours"]
+
+
+def test_validation_refuses_exactly_the_numbers_that_collide_in_the_plan() -> None:
+    changes = [{"table": each} for each in range(248, 258)] + [{"rule_priority": each} for each in range(32762, 32767)]
+    for change in changes:
+        settings = {**in_ring("nat-a"), **change}
+        rules = plan(settings)["routing_rules"]
+        collides = any(priority >= 32766 or 253 <= table <= 255 for priority, _selector, table in rules)
+        assert len(check_without_host("router", settings)) == collides, change
+
+
+def test_validation_refuses_the_mark_of_an_egress_ip() -> None:
+    settings = in_ring("nat-a")
+    (problem,) = check_without_host("router", {**settings, "mark": settings["services"][1]["mark"]})
+    assert "already marks the clients of an egress IP" in problem
