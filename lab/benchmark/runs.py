@@ -34,6 +34,7 @@ class Run:
     moved: bool = False
     error: str | None = None
     failed_starts: int = 0
+    longest_stall_ms: int | None = None  # of any connection, including TCP's retransmission backoff
 
 
 def read(entries: Sequence[Mapping[str, Any]]) -> list[Run]:
@@ -54,6 +55,7 @@ def _sum(runs: Sequence[Run]) -> dict[str, Any]:
     good = [run for run in runs if run.outage_ms is not None]
     return {
         "outage_ms": summary([run.outage_ms for run in good if run.outage_ms is not None]),
+        "longest_stall_ms": summary([run.longest_stall_ms for run in good if run.longest_stall_ms is not None]),
         "flows_survived": sum(run.flows_survived for run in good),
         "flows": sum(run.flows for run in good),
         "runs_with_all_flows": sum(1 for run in good if run.flows and run.flows_survived == run.flows),
@@ -125,3 +127,17 @@ def missed_targets(runs: Sequence[Run], contender: str, power_cut_ms: int) -> li
     if median > power_cut_ms:
         found.append(f"{contender}, {POWER_CUT}: the median is {median:g} ms, above the target of {power_cut_ms} ms")
     return found
+
+
+def slower_than(runs: Sequence[Run], contender: str, rival: str, factor: float) -> list[str]:
+    """Report a median downtime of power cuts above `factor` times the rival's, if both were measured."""
+    own, theirs = (_sum(of(runs, name, POWER_CUT))["outage_ms"].get("median") for name in (contender, rival))
+    if own and theirs and own > factor * theirs:
+        return [f"{contender}, {POWER_CUT}: the median is {own / theirs:.2f} times {rival}'s; the target is {factor:g}"]
+    return []
+
+
+def excess_memory(record: Mapping[str, Any], contender: str, limit_mib: int) -> list[str]:
+    """Report a new, idle cluster that uses more memory than the limit."""
+    used = record["contenders"].get(contender, {}).get("steady", {}).get("memory_mib", 0)
+    return [f"{contender}: the idle cluster uses {used:g} MiB; the target is {limit_mib}"] if used > limit_mib else []

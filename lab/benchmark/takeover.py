@@ -34,9 +34,10 @@ from lab.benchmark.results import delays_of, names_of, save
 from lab.benchmark.runs import FAULTS, POWER_CUT, SWITCHOVER, Run
 from lab.benchmark.worker import Task, Worker, WorkerError, say
 from lab.lab import QUICK_DELAYS, Delays, LabError, LabSettings
+from lab.profiles import PROFILES
 
 OURS, CLUSTERLABS, KEEPALIVED, FLOOR, RELEASED = "ours", "clusterlabs", "keepalived", "floor", "released"
-ELASTIC_IP = "elastic-ip"
+ELASTIC_IP, RIVAL = "elastic-ip", "keepalived-sync"
 CONTENDERS: dict[str, type[Contender]] = {
     OURS: Ours,
     CLUSTERLABS: ClusterLabs,
@@ -48,10 +49,10 @@ CONTENDERS: dict[str, type[Contender]] = {
     "last-release": LastRelease,
     "zones": Zones,
     "keepalived-route": KeepalivedRoute,
-    "keepalived-sync": KeepalivedConntrackd,
+    RIVAL: KeepalivedConntrackd,
     ELASTIC_IP: ElasticIp,
 }
-ON_DEMAND = (RELEASED, "last-release", "zones", "keepalived-route", "keepalived-sync", ELASTIC_IP)
+ON_DEMAND = (RELEASED, "last-release", "zones", "keepalived-route", RIVAL, ELASTIC_IP)
 USUAL = tuple(name for name in CONTENDERS if name not in ON_DEMAND)
 PEERS = [name for name in USUAL if name not in (OURS, FLOOR)]
 QUICK_CONTENDERS = (OURS, KEEPALIVED)
@@ -62,6 +63,8 @@ BUILDERS = 2  # contenders that are built at the same time
 RUN_LIMIT = 600.0
 RESTORE_LIMIT = 300.0
 ELASTIC_IP_OVERHEAD_MS = 2100  # the target for a power cut: median downtime beyond the injected delays
+RIVAL_FACTOR = 1.2  # the target for that downtime, relative to RIVAL's
+IDLE_MEMORY_MIB = 490  # the target for both nodes of a new cluster
 GIVE_UP_AFTER = 3  # failures of a contender in a row
 
 
@@ -70,6 +73,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     known = f"of {', '.join(CONTENDERS)}; default: all but the last {len(ON_DEMAND)}"
     parser.add_argument("--contenders", type=names_of(CONTENDERS), metavar="A,B", help=known)
     parser.add_argument("--faults", type=names_of(FAULTS), metavar="A,B", help=f"of {', '.join(FAULTS)}; default: all")
+    parser.add_argument("--profile", choices=PROFILES, default="default", help="how EC2 behaves: see lab/profiles.py")
     parser.add_argument("--resume", action="store_true", help="go on with the record in --out up to --runs")
     parser.add_argument(
         "--steady", type=float, default=120.0, metavar="SECONDS", help="window of the steady state; default: 120"
@@ -112,6 +116,7 @@ class Takeover:
         summed = runs.sums(self.runs, [*self.told], faults)
         return {
             "n": self.wanted,
+            "profile": self.options.profile,
             "faults": faults,
             "freeze_s": FREEZE_SECONDS,
             "injected_ms": self.delays.injected_ms,
@@ -134,6 +139,8 @@ class Takeover:
         found = json.loads(self.options.out.read_text())
         if Delays(**found["delays_s"]) != self.delays:
             raise LabError(f"{self.options.out} was measured at other delays ({found['delays_s']}): resume with those")
+        if (profile := found.get("profile", "default")) != self.options.profile:
+            raise LabError(f"{self.options.out} was measured with another profile: resume with --profile {profile}")
         self.runs, self.told = runs.read(found["runs"]), found["contenders"]
 
     # --- what is done ---------------------------------------------------------------------------------------------
@@ -145,7 +152,7 @@ class Takeover:
                 kind = CONTENDERS[name]
                 lab = f"bench{name.replace('-', '')}"
                 settings = LabSettings(lab, self.options.release, self.delays, zones=2 if kind.two_zones else 1)
-                worker = Worker(Task(name, kind, settings, self.began))
+                worker = Worker(Task(name, kind, settings, self.began, self.options.profile))
                 stack.callback(worker.end)
                 self._workers[name] = worker
             yield
@@ -244,13 +251,16 @@ def table(record: dict[str, Any]) -> str:
     """The summary as aligned text."""
     lines = [f"injected delays: {record['injected_ms']} ms (ENI), {record['elastic_ip_injected_ms']} ms (Elastic IP)"]
     for fault in record["faults"]:
-        lines.append(f"{fault:<22} {'median':>8} {'p95':>8} {'n':>4} {'failed':>7} {'flows survived':>16}")
+        lines.append(
+            f"{fault:<22} {'median':>8} {'p95':>8} {'n':>4} {'failed':>7} {'flows survived':>17}  longest TCP stall"
+        )
         for name, sums in record["summary"].items():
             here = sums[fault]
             outage = here["outage_ms"]
             lines.append(
                 f"  {name:<20} {outage.get('median', '-'):>8} {outage.get('p95', '-'):>8} {outage['n']:>4} "
                 f"{here['failed']:>7} {here['flows_survived']:>9} of {here['flows']:<4}"
+                f" {here['longest_stall_ms'].get('median', '-'):>18}"
             )
     return "\n".join(lines)
 
@@ -274,5 +284,10 @@ def run(options: argparse.Namespace) -> dict[str, Any]:
     failures = runs.gaps(saved, benchmark.contenders, benchmark.faults, benchmark.wanted)
     failures += runs.unequal_timings(saved, OURS, CLUSTERLABS) + runs.lost_flows(benchmark.runs, OURS)
     limit_ms = benchmark.delays.elastic_ip_injected_ms + ELASTIC_IP_OVERHEAD_MS
-    failures += runs.missed_targets(benchmark.runs, ELASTIC_IP, limit_ms)
+    if options.profile == "default":
+        failures += runs.missed_targets(benchmark.runs, ELASTIC_IP, limit_ms)
+        failures += runs.slower_than(benchmark.runs, ELASTIC_IP, RIVAL, RIVAL_FACTOR)
+    else:  # its delays and gaps have no target
+        failures += runs.lost_flows(benchmark.runs, ELASTIC_IP)
+    failures += runs.excess_memory(saved, ELASTIC_IP, IDLE_MEMORY_MIB)
     return {**record, "failures": failures}

@@ -19,6 +19,7 @@ from typing import Any
 
 from lab.benchmark.contenders.contender import Contender, measure, steady
 from lab.lab import OUT, Lab, LabSettings, purge
+from lab.profiles import PROFILES
 
 END_LIMIT = 90.0  # seconds for a worker to take its lab down
 
@@ -35,6 +36,7 @@ class Task:
     make: Callable[[Lab, Callable[[str], None]], Contender]
     settings: LabSettings
     began: float  # of the whole benchmark, for the progress lines
+    profile: str = "default"  # how EC2 behaves once the contender is deployed
 
 
 def say(began: float, who: str, words: str) -> None:
@@ -104,8 +106,14 @@ def serve(pipe: Connection, task: Task) -> None:
     signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(0))
     with Lab(task.settings) as lab:
         contender = task.make(lab, lambda words: say(task.began, task.name, words))
+
+        def build() -> dict[str, Any]:
+            contender.build()
+            lab.aws.settings.adopt(PROFILES[task.profile])
+            return contender.settings()
+
         doing: dict[str, Callable[..., Any]] = {
-            "build": lambda: (contender.build(), contender.settings())[1],
+            "build": build,
             "steady": lambda seconds: steady(contender, seconds),
             "measure": lambda fault: measure(contender, fault, OUT / f"bench-traffic-{task.name}.jsonl"),
         }

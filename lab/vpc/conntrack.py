@@ -47,11 +47,13 @@ def count(namespace: str, address: str) -> int:
         return len(_connections(table, [address]))
 
 
-def add_idle(namespace: str, client: str, server: str, public: str, numbers: range) -> None:
+def add_idle(
+    namespace: str, client: str, server: str, public: str, numbers: range, seconds: int = IDLE_SECONDS
+) -> None:
     """Add an established TCP connection for each number, translated to `public` and another port. Raises OSError."""
     common = (
         _attribute(STATUS, struct.pack(">I", SEEN_REPLY | ASSURED | CONFIRMED))
-        + _attribute(LIFETIME, struct.pack(">I", IDLE_SECONDS))
+        + _attribute(LIFETIME, struct.pack(">I", seconds))
         + _nested(PROTOINFO, _nested(PROTOINFO_TCP, _attribute(TCP_STATE, bytes([ESTABLISHED]))))
     )
     address = _attribute(NAT_IP, socket.inet_aton(public))

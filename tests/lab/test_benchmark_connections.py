@@ -19,7 +19,7 @@ from lab.benchmark.runs import POWER_CUT
 
 def run(outage: int, idle: int = 0, version: str = TREE, **changes: int) -> dict[str, Any]:
     counts = {"idle": idle, "arrived": idle, "flows": 22, "flows_survived": 22}
-    figures = {"outage_ms": outage, "longest_pause_ms": 6500, "commit_ms": 30, "standby_mib": 8, "peak_mib": 9}
+    figures = {"outage_ms": outage, "longest_stall_ms": 6500, "commit_ms": 30, "standby_mib": 8, "peak_mib": 9}
     return {"version": version, **counts, **figures, **changes}
 
 
@@ -75,3 +75,13 @@ def test_the_machines_table_is_enlarged_only_while_needed(
     with room_for(entries) as size:
         assert ([file.read_text() for file in files], size) == (during, int(during[0]))
     assert {file: file.read_text() for file in files} == files
+
+
+def test_a_sustained_rate_must_be_reached_and_replicated() -> None:
+    result = {"rate": 3000, "reached_rate": 2940, "long": 5400, "missing": 0, "overruns": 0}
+    assert connections.rate_failures(result) == []
+    assert connections.rate_failures({**result, "reached_rate": 2939, "missing": 37, "overruns": 2}) == [
+        "the replica lacks 37 of 5400 long connections",
+        "conntrackd's event buffer overflowed 2 times",
+        "this machine reached only 2939 of 3000 connections a second",
+    ]

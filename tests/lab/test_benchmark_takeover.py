@@ -22,11 +22,13 @@ from lab.benchmark.runs import (
     POWER_CUT,
     Run,
     above,
+    excess_memory,
     gaps,
     lost_flows,
     missed_targets,
     next_number,
     read,
+    slower_than,
     sums,
     unequal_timings,
 )
@@ -80,6 +82,7 @@ def record(runs: list[Run]) -> dict[str, Any]:
 def test_runs_are_summed_up_by_contender_and_fault() -> None:
     found = sums(RUNS, ["ours", "peer"], [POWER_CUT, FREEZE])
     assert found["ours"][POWER_CUT] == {
+        "longest_stall_ms": {"n": 0},
         "outage_ms": {"n": 2, "median": 200, "p95": 300},
         "flows_survived": 43,
         "flows": 44,
@@ -250,3 +253,12 @@ def test_the_targets_of_elastic_ip_failover() -> None:
         "eip, switchover 1: 2 packets lost",
         "eip, power cut: the median is 4500 ms, above the target of 4499 ms",
     ]
+
+
+@pytest.mark.parametrize(("excess", "count"), [(0, 0), (1, 1)])
+def test_the_targets_against_the_rival_and_for_memory(excess: int, count: int) -> None:
+    measured = [Run("a", POWER_CUT, 1, "", 4200 + excess, longest_stall_ms=6700), Run("b", POWER_CUT, 1, "", 3500)]
+    assert len(slower_than(measured, "a", "b", 1.2)) == count
+    assert slower_than(measured, "a", "absent", 1.2) == []
+    assert len(excess_memory({"contenders": {"a": {"steady": {"memory_mib": 490 + excess}}}}, "a", 490)) == count
+    assert sums(measured, ["a"], [POWER_CUT])["a"][POWER_CUT]["longest_stall_ms"]["median"] == 6700

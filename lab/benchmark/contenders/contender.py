@@ -154,6 +154,7 @@ def seen(record: Record, fault: float) -> dict[str, Any]:
         "probes_lost": sum(1 for probe in record.probes if probe.answered is None and probe.sent >= fault),
         "flows_survived": survived,
         "flows": flows,
+        "longest_stall_ms": round(record.longest_pause * 1000),
     }
 
 
