@@ -4,7 +4,9 @@
 
 from __future__ import annotations
 
+import os
 import socket
+import time
 from collections.abc import Iterator
 
 import pytest
@@ -90,3 +92,28 @@ def test_connections_survive_a_hang(services: Services) -> None:
     assert lab.pair() == instances
     assert beyond_the_policy(lab, mark) == set()
     assert left_of_trial(lab) == []
+
+
+def test_a_change_after_a_refresh_does_not_restart_nat(services: Services) -> None:
+    """A refused switchover also refreshes the active resource."""
+    pair, active = services.pair, services.lab.pair()[0]
+    pair.run(active, "crm_resource", "--refresh", "--resource", "eip-nat-a")
+    services.wait_settled()
+    pair.set_variables({"cluster_repair": False})
+    began = time.monotonic()
+    assert harmed(services.play(lambda: pair.playbook("site"))) == {}
+    assert [line for line in pair.journal(active, began) if "action=stop" in line and "eipalloc-" in line] == []
+    resource = pair.run(active, "cibadmin", "--query", "--xpath", "//primitive[@id='eip-nat-a']")
+    assert 'name="repair" value="false"' in resource
+    assert "is-managed" not in resource
+    services.wait_settled()
+
+
+def test_conntrackd_has_real_time_priority_only_with_a_spare_vcpu(services: Services) -> None:
+    standby = services.lab.pair()[1]
+    host, cores = services.lab.hosts[standby], os.sched_getaffinity(0)
+    for allowed in ({min(cores)}, cores):
+        os.sched_setaffinity(host.init_pid(), allowed)
+        services.pair.run(standby, "systemctl", "restart", "conntrackd")
+        expected = os.SCHED_RR if len(allowed) > 1 else os.SCHED_OTHER
+        assert os.sched_getscheduler(host.daemon_pid("conntrackd")) == expected

@@ -75,6 +75,7 @@ def _busy(found: Snapshot) -> Snapshot:
     """With a number of its own for each thing that is counted."""
     found.at, found.moves = NOW, MOVES if found.here else []
     found.replication, found.backlog = Statistics(replicated=31, received=32, errors=33), 34
+    found.overruns = 35
     found.errors, found.dropped, found.throttled_packets = {"RequestLimitExceeded": 41}, {"drop": 42}, {"bw_in": 43}
     found.machines = {
         name: {"address": f"10.0.1.{at}", "instance_id": f"i-{at}"} for at, name in enumerate(("nat-a", "nat-b"), 10)

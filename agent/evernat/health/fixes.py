@@ -28,6 +28,7 @@ ALLOW_IN_AWS = "allow that traffic in AWS: the resource does not belong to the c
 TERRAFORM_APPLY = "run terraform apply, which corrects the change in AWS"
 TOP_HINT = "evernat top --by connections shows which clients use it"
 FEWER_CONNECTIONS = "reuse connections, or add egress IPs; evernat top --by connections lists the clients"
+LOWER_RATE = "reuse connections, or choose a larger instance type: see docs/planning.md#connection-rate"
 TEST_EVENTS = "fix the receiver, its permissions or the settings, then run evernat events --test on that node"
 RESTART_EGRESS = "run systemctl restart evernat-egress on that node; journalctl -u evernat-egress shows why it failed"
 RESTORE_NAT64 = "run evernat-router apply on that node; journalctl -u evernat-nat64 shows why the translator failed"

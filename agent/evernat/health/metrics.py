@@ -219,6 +219,12 @@ def _connections(seen: Snapshot, links: Sequence[Snapshot]) -> Iterator[tuple[st
         "Replication messages that were lost or invalid.",
         summed(each.errors for each in statistics),
     )
+    yield (
+        "replication_overruns_total",
+        COUNTER,
+        "Times that conntrackd lost kernel events because its buffer was full.",
+        summed(each.overruns for each in links),
+    )
 
 
 def _egress(egress: Condition) -> Iterator[tuple[str, str, str, Samples]]:

@@ -23,7 +23,7 @@ from evernat.pacemaker import cluster, commands, daemons
 from evernat.pacemaker.names import BARRED, FLOATING_ENI, Service
 from evernat.pacemaker.ocf import Failure
 from evernat.pacemaker.saved_cib import CIB_FILE, EMPTY_CRM_MON_XML, HOSTS_FILE
-from evernat.replication import conntrackd
+from evernat.replication import conntrackd, overruns
 from evernat.state import api_errors, findings, managed, moves, port_failures, restarts, subnets, terraform, throttling
 from evernat.util.deadline import Deadline
 from evernat.util.log import one_line
@@ -48,7 +48,7 @@ INSTANCE_TYPE_FILE = "/sys/devices/virtual/dmi/id/product_name"  # Nitro exposes
 # The monitoring daemon ("watcher") can block a failover to this node. The following reasons imply an active peer.
 PEER_ACTIVE_REASONS = (decision.ELSEWHERE, decision.PARTITIONED, decision.CLAIMED)
 EC2_REASONS = (decision.UNKNOWN, decision.NO_EC2)
-CONNTRACKD_QUERIES = {"replication": ["-s"], "queues": ["-s", "queue"]}
+CONNTRACKD_QUERIES = {"replication": ["-s"], "queues": ["-s", "queue"], "runtime": ["-s", "runtime"]}
 # The commands whose output a snapshot is built from.
 COMMANDS = {
     "monitor": commands.CRM_MON_COMMAND,
@@ -132,6 +132,8 @@ class Snapshot:
         self.no_replication = ""
         self.blocked_by: list[str] = []  # foreign firewall chains that may drop traffic between the nodes
         self.backlog: int | None = None  # replication messages that the peer has not acknowledged
+        self.overruns: int | None = None  # overflows of conntrackd's event buffer
+        self.loses_events = False  # client traffic has recently caused one
         self.moves: list[dict[str, Any]] = []
         self.outdated: list[str] = []  # reasons for a reboot
         self.restarts: list[str] = []  # units that have not restarted since their upgrade
@@ -486,6 +488,8 @@ def _read_connections(snapshot: Snapshot) -> None:
 def _read_replication(snapshot: Snapshot, results: Mapping[str, tuple[int, str]]) -> None:
     code, output = results["replication"]
     snapshot.backlog = conntrackd.read_backlog(results["queues"][1])
+    snapshot.overruns = conntrackd.read_overruns(results["runtime"][1])
+    snapshot.loses_events = snapshot.here and overruns.is_recent(time.monotonic())
     if code != 0:
         snapshot.no_replication = one_line(output) or f"conntrackd ended with {code}"
         return

@@ -346,7 +346,10 @@ def _may_replicate(pair: Cluster | None) -> bool:
     return pair is not None and pair.holder != "" and all(host.online for host in pair.hosts.values())
 
 
-def _port_exhaustion(snapshot: Snapshot) -> Iterator[Trouble]:
+def _overload(snapshot: Snapshot) -> Iterator[Trouble]:
+    if snapshot.loses_events:
+        text = f"{snapshot.name or 'this node'}: conntrackd has lost events, because connections change too quickly"
+        yield Trouble("crowded", snapshot.name, text, fixes.LOWER_RATE, harm="a failover could lose connections")
     if snapshot.lacks_ports:
         text = "new connections were dropped, because the source ports for their destination are exhausted"
         yield Trouble("crowded", snapshot.name, f"{snapshot.name or 'this node'}: {text}", fixes.FEWER_CONNECTIONS)
@@ -456,6 +459,6 @@ def _local_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
     ):
         if texts:
             yield Trouble(kind, name, f"{name or 'this node'}: {'; '.join(texts)}", remedies.get(kind, ""))
-    yield from _port_exhaustion(snapshot)
+    yield from _overload(snapshot)
     yield from _throttled(snapshot)
     yield from _undelivered(snapshot)

@@ -93,6 +93,11 @@ def read_backlog(text: str) -> int | None:
     return _number_after("current elements:", text.partition("queue rsqueue:")[2])
 
 
+def read_overruns(text: str) -> int | None:
+    """Return how often the event buffer has overflowed, from `conntrackd -s runtime`, or None if absent."""
+    return _number_after("netlink overrun:", text)
+
+
 def command(number: int) -> list[str]:
     """Return the command prefix that addresses the conntrackd with this number."""
     return [COMMAND] if number == DEFAULT_DAEMON else [COMMAND, "-C", CONFIG_FILE.format(number)]

@@ -16,7 +16,7 @@ import threading
 import time
 
 from evernat.kernel import netconfig, translator
-from evernat.replication import conntrackd, markers, pickup
+from evernat.replication import conntrackd, markers, overruns, pickup
 from evernat.replication.conntrackd import CommandTimeout, ReplicaError, Sample
 
 TYPE_CHECKING = False
@@ -117,10 +117,12 @@ class Follower:
             self._changed.set()
 
     def _follow(self) -> None:
+        detector = overruns.Detector(self._run, self._link)
         while True:
             self._changed.wait(1.0)
             self._changed.clear()
             self.step()
+            detector.step(self._was_here, self._now())
 
     def step(self) -> None:
         """Sample conntrackd, request a resync if needed, and update `whole`."""

@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 START_TIME_FILE = "/run/evernat-connections"
 # Holds "1" if the replica is complete, otherwise "0". The start action logs the value.
 REPLICA_COMPLETE_FILE = "/run/evernat-replica"
+# Holds the monotonic time at which conntrackd last lost events of client traffic (overruns.py).
+OVERRUN_FILE = "/run/evernat-overrun"
 # Lock files, by the number of the conntrackd.
 LOADER_LOCK = "/run/evernat-loader-{}.lock"  # shared by the processes that may still commit or flush the replica
 COMMIT_LOCK = "/run/evernat-commit-{}.lock"  # held during `conntrackd -c`

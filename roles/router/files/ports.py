@@ -24,6 +24,8 @@ LOW_WATERMARK = 8000  # the timeout is restored below this many; the gap keeps i
 DEFAULT_SECONDS, SHORT_SECONDS = 120, 55
 INTERVAL = 5.0  # seconds between checks of the connection count
 CPU_SHARE = 0.01  # fraction of one core that sweep() may use
+# The pause after each batch of about 100 entries. It lets conntrackd process the evictions before its buffer overflows.
+BATCH_PAUSE_SECONDS = 0.002
 
 NETLINK_NETFILTER = 12
 GET_CONNECTIONS = 0x101
@@ -52,6 +54,7 @@ def sweep() -> None:
             kernel.recv_into(buffer)
             if struct.unpack_from("=H", buffer, 4)[0] in FINAL_MESSAGE_TYPES:
                 return
+            time.sleep(BATCH_PAUSE_SECONDS)
 
 
 def main() -> None:

@@ -44,6 +44,7 @@ class Host:
             "corosync-cfgtool -n": (0, LINKS.format("connected")),
             **{f"crmadmin -S nat-{each}": (0, "S_NOT_DC") for each in "ab"},
             "conntrackd -s": (0, STATISTICS),
+            "conntrackd -s runtime": (0, "netlink overrun: 4"),
             "conntrackd -s queue": (0, "queue rsqueue:\ncurrent elements: 3"),
         }
         self.serves = True
@@ -259,7 +260,7 @@ def test_without_pacemaker_a_host_knows_its_name_by_its_mac(here: Host, monkeypa
 def test_a_second_conntrackd_is_asked_itself(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(type(here.seen("settings")[0]), "link", 2)
     second = "conntrackd -C /etc/conntrackd/conntrackd-2.conf -s"
-    here.outputs.update({second: (1, "it does not run"), f"{second} queue": (1, "")})
+    here.outputs.update({second: (1, "it does not run"), f"{second} queue": (1, ""), f"{second} runtime": (1, "")})
     assert here.seen("no_replication") == ("it does not run",)
 
 
