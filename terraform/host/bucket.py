@@ -4,7 +4,7 @@
 
 bucket.py URL REGION HOST     URL: https://s3.REGION.amazonaws.com/BUCKET
 
-User data installs this file and it is never updated, so the path and arguments of apply.py must not change.
+User data installs this file and upgrades do not update it, so the path and arguments of apply.py must not change.
 """
 
 from __future__ import annotations
@@ -12,24 +12,61 @@ from __future__ import annotations
 import functools
 import gzip
 import hashlib
+import itertools
 import json
 import os
+import random
 import shutil
+import socket
+import ssl
 import sys
 import time
 from collections.abc import Collection, Mapping
+from http.client import HTTPResponse, HTTPSConnection
 from pathlib import Path
 from typing import NamedTuple
 from urllib.error import HTTPError
 from urllib.parse import quote, urlsplit
-from urllib.request import Request, urlopen
+from urllib.request import HTTPSHandler, Request, build_opener
 
 from signature import Credentials, sign
 
 METADATA = "http://169.254.169.254/latest"
 COLLECTION = Path("/usr/share/ansible/collections/ansible_collections/evernat/aws")
 TIMEOUT = 60.0  # seconds without a byte
+CONNECT_SECONDS = (1.5, 10.0)  # for each address, in the first and second round
 NOT_MODIFIED, NOT_FOUND, CONFLICT, PRECONDITION_FAILED = 304, 404, 409, 412
+
+
+class AnyAddressConnection(HTTPSConnection):
+    """Tries each address briefly. IPv4 is first, because those of DNS64 may have no route."""
+
+    def connect(self) -> None:
+        end = time.monotonic() + TIMEOUT
+        found = [str(each[4][0]) for each in socket.getaddrinfo(self.host, self.port, type=socket.SOCK_STREAM)]
+        found.sort(key=lambda address: (":" in address, random.random()))
+        errors = []
+        for seconds, address in itertools.product(CONNECT_SECONDS, found):
+            attempt = functools.partial(socket.create_connection, (address, self.port), seconds)
+            self._create_connection = lambda *_, attempt=attempt: attempt()
+            try:
+                super().connect()
+                self.sock.settimeout(TIMEOUT)
+                return
+            except OSError as error:
+                errors.append(error)
+            if time.monotonic() > end:
+                break
+        raise errors[0]
+
+
+class Handler(HTTPSHandler):
+    def https_open(self, req: Request) -> HTTPResponse:
+        return self.do_open(AnyAddressConnection, req, context=TLS)
+
+
+TLS = ssl.create_default_context()
+urlopen = build_opener(Handler(context=TLS)).open
 
 
 class Answer(NamedTuple):

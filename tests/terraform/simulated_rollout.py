@@ -85,14 +85,14 @@ class World:
             ec2_client=lambda *_, **__: self._client("EC2"),
             service_client=lambda name, *_: self._client(SERVICE_NAMES[name]),
         )
-        connection = SimpleNamespace(request=self._signal, getresponse=lambda: Mock(status=200), close=lambda: None)
         for module, values in {
             loop: {"Bucket": lambda *_: self, "Node": lambda _host, store: Machine(self, store), "Packages": Mock(),
                    "STATE_DIR": folder, "SETTLED_REVISION_FILE": folder / "settled",
                    "ROLLOUT_STATUS_FILE": folder / "status", "LIFECYCLE_READ_FILE": self._run_folder / "lifecycle"},
-            cloud: {"session": session, "Metadata": Mock(), "HTTPSConnection": lambda *_, **__: connection},
+            cloud: {"session": session, "Metadata": Mock()},
+            cloud.HttpClient: {"request": self._signal},
             node: {"STATE_DIR": folder, "APPLIED_INVENTORY_FILE": folder / "applied",
-                   "ROLLOUT_STATUS_FILE": folder / "status", "DROP_INS": {}},
+                   "ROLLOUT_STATUS_FILE": folder / "status", "DROP_INS": {}, "BOOTSTRAP_FILE": folder / "bucket.py"},
             vpc_cache: {"CACHE_FILE": self._run_folder / "vpc"},
             change_marker: {"MARKER_FILE": str(folder / "changing")},
             cutover: {"PENDING_FILE": str(folder / "cutover")},
@@ -279,7 +279,7 @@ class World:
             {"ResourceType": "WaitCondition", "ResourceStatus": status, "Timestamp": timestamp, "StackId": name},
         ]
 
-    def _signal(self, _method: str, path: str, body: bytes) -> None:
+    def _signal(self, _method: str, path: str, _headers: object, body: bytes, _timeout: float) -> Mock:
         self._count("CloudFormation: signal", OSError("503"))
         name, signal = path.strip("/?"), json.loads(body)
         has_failed = signal["Status"] == "FAILURE"
@@ -292,6 +292,7 @@ class World:
             self._first_stack = name
             self.routes = {"rtb-a": "eni-a", "rtb-b": "eni-b"}
             self.stacks[f"{self._prefix}-routes"] = "CREATE_IN_PROGRESS", self.now
+        return Mock(status=200)
 
 
 class Machine(node.Node):

@@ -6,6 +6,8 @@ from __future__ import annotations
 
 import gzip
 import json
+import socket
+import ssl
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -16,9 +18,10 @@ import apply  # it puts the agents' library on the path
 import bucket as store
 import pytest
 from bucket import Bucket
+from rollout import node
 from rollout.store import LOCK_TTL_SECONDS, Store
 
-from lab.aws import DEBIAN_13_AMI, Aws
+from lab.aws import DEBIAN_13_AMI, Aws, tls
 from lab.aws.access import client
 
 TRUST = {"Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "ec2.amazonaws.com"}}]}
@@ -76,6 +79,40 @@ def bucket(account: tuple[Aws, str], monkeypatch: pytest.MonkeyPatch) -> Bucket:
 
 def test_an_object_that_is_not_there(bucket: Bucket) -> None:
     assert bucket.get("nothing") is None
+
+
+@pytest.mark.usefixtures("bucket")
+def test_dead_addresses_of_s3_cost_seconds(
+    account: tuple[Aws, str], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    """DNS64's address and one IPv4 address are silent, and another one never completes the TLS handshake."""
+    aws, resolve, connect, waits = account[0], socket.getaddrinfo, socket.create_connection, []
+    _, port = aws.listen("127.0.0.1", 0, tls=tls.server_context(tls.make_cert(tls.make_ca(tmp_path), ["s3.test"], [])))
+    found = [(0, 0, 0, "", (each, port)) for each in ("64:ff9b::c000:201", "192.0.2.1", "127.0.0.2", "127.0.0.1")]
+
+    def create(server: tuple[str, int], timeout: float, *more: Any) -> socket.socket:
+        if server[0].startswith("127."):
+            return connect(server, timeout, *more)
+        waits.append((server[0], timeout))
+        raise TimeoutError
+
+    monkeypatch.setattr(store, "TLS", ssl.create_default_context(cafile=tmp_path / "ca.crt"))
+    monkeypatch.setattr(store.random, "random", lambda: 0.0)
+    monkeypatch.setenv("no_proxy", "*")
+    monkeypatch.setattr(socket, "create_connection", create)
+    monkeypatch.setattr(socket, "getaddrinfo", lambda *a, **k: found if a[0] == "s3.test" else resolve(*a, **k))
+    with socket.create_server(("127.0.0.2", port)):
+        assert Bucket(f"https://s3.test:{port}/pair", aws.settings.region).get("nothing") is None
+    assert waits[0] == ("192.0.2.1", 1.5)
+
+
+def test_only_an_earlier_bootstrap_is_replaced(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    installed, current = tmp_path / "bucket.py", Path(store.__file__).read_text()
+    monkeypatch.setattr(node, "BOOTSTRAP_FILE", installed)
+    for before, after in (("from urllib.request import urlopen\n", current), (f"{current}# other\n",) * 2):
+        installed.write_text(before)
+        node.repair_bootstrap()
+        assert installed.read_text() == after
 
 
 def test_a_bucket_of_another_account_is_refused(

@@ -46,6 +46,8 @@ def test_an_upgrade_that_is_killed_and_repeated_replaces_nothing_and_loses_no_pa
     assert cluster.identity() == before
     assert (record.died(), record.outages) == ([], ())
     cluster.wait_until("the instances have deleted the abandoned stack", lambda: abandoned not in aws.stacks())
+    for instance in cluster.lab.pair():
+        assert "AnyAddressConnection" in cluster.run(instance, "cat", "/usr/local/lib/evernat-apply/bucket.py")
 
 
 def test_a_new_cidr_block_of_the_vpc_gets_nat_without_apply(cluster, clients):

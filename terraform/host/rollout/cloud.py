@@ -10,15 +10,14 @@ import time
 from collections.abc import Iterable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
-from http.client import HTTPSConnection
 from typing import Any
-from urllib.parse import urlsplit
 from xml.etree.ElementTree import Element
 
 from _evernat_core.api import ApiError, MonotonicClock, backoff, retry_api_call
 from evernat.aws import session
 from evernat.aws.boto_format import from_xml
 from evernat.aws.ec2 import Ec2
+from evernat.aws.http_client import HttpClient
 from evernat.aws.imds import Metadata
 from evernat.resources.eip import association
 from rollout.clients import Route, Vpc
@@ -148,15 +147,11 @@ class Cloud:
         """Signal success, or a failure whose reason Terraform prints."""
         reason = " ".join(problem.split())[:MAX_REASON_CHARS] or "ready"
         body = {"Status": "FAILURE" if problem else "SUCCESS", "Reason": reason, "UniqueId": host, "Data": reason[:100]}
-        url = urlsplit(wait.url)
-        server = HTTPSConnection(
-            url.netloc, timeout=API_TIMEOUT_SECONDS
-        )  # urllib adds a Content-Type, which is not signed
-        try:
-            server.request("PUT", f"{url.path}?{url.query}", json.dumps(body).encode())
-            response = server.getresponse()
+        server = HttpClient(wait.url, "the wait condition")
+        try:  # a Content-Type would invalidate the URL's signature
+            response = server.request("PUT", server.target, {}, json.dumps(body).encode(), API_TIMEOUT_SECONDS)
             if response.status != 200:
-                raise OSError(f"the wait condition refused the signal: {response.status}, {response.read(500)!r}")
+                raise OSError(f"the wait condition refused the signal: {response.status}, {response.body[:500]!r}")
         finally:
             server.close()
 

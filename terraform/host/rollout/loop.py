@@ -27,7 +27,7 @@ from rollout.cutover_tracker import CutoverTracker
 from rollout.decisions import MAX_ATTEMPTS, ClusterView, Decision, Step
 from rollout.errors import RoundErrors, is_transient
 from rollout.model import ACTIVE, APPLIED, IN_SERVICE, PENDING_WAIT, TERMINATING, Config, Failure, LastGood, Target
-from rollout.node import LOCAL_CONNECTION_VARS, ROLLOUT_STATUS_FILE, STATE_DIR, Node, write_atomically
+from rollout.node import LOCAL_CONNECTION_VARS, ROLLOUT_STATUS_FILE, STATE_DIR, Node, repair_bootstrap, write_atomically
 from rollout.packages import Packages
 from rollout.route_repair import RouteRepair
 from rollout.steps import Steps
@@ -134,6 +134,7 @@ class Run:
 
     def follow(self) -> None:
         self._node.install_drop_ins()
+        repair_bootstrap()
         self._convert()
         collection = self._desired.collection_version
         while time.monotonic() - self._began < MAX_RUN_SECONDS:

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 from urllib.error import HTTPError
 
-from bucket import metadata, unpack
+from bucket import AnyAddressConnection, metadata, unpack
 
 from evernat.replication import markers
 from rollout import clients, launch
@@ -24,6 +24,7 @@ from rollout.store import Store
 STATE_DIR = Path("/var/lib/evernat-apply")
 # The Terraform inputs with which this instance was launched. The user data writes the file.
 LAUNCH_VALUES_FILE = Path("/usr/local/lib/evernat-apply/launch.json")
+BOOTSTRAP_FILE = LAUNCH_VALUES_FILE.with_name("bucket.py")
 # The Ansible variables that were last applied. The playbooks verify, switchover, trial and upgrade read them.
 APPLIED_INVENTORY_FILE = Path("/etc/evernat/inventory.json")
 ROLLOUT_STATUS_FILE = Path("/var/lib/evernat/terraform.json")  # read by `evernat status`
@@ -62,13 +63,25 @@ def mark_unsafe(value: Any) -> Any:
     return {"__ansible_unsafe": value} if isinstance(value, str) and re.search(r"\{[{%#]", value) else value
 
 
-def write_atomically(file: Path, data: bytes, mode: int = 0o600) -> None:
-    """Replace a file atomically."""
+def write_atomically(file: Path, data: bytes, mode: int = 0o600, sync: bool = False) -> None:
+    """Replace a file atomically. With `sync`, a power cut cannot leave it empty."""
     file.parent.mkdir(parents=True, exist_ok=True)
     temporary = file.with_name(f".{file.name}")
     with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, mode), "wb") as opened:
         opened.write(data)
+        if sync:
+            opened.flush()
+            os.fsync(opened.fileno())
     temporary.replace(file)
+
+
+def repair_bootstrap() -> None:
+    """Replace the bucket.py of an earlier release's user data, which waits a minute for each dead address of S3.
+
+    Any other stays, so that a faulty release cannot cut the instance off from the next one.
+    """
+    if BOOTSTRAP_FILE.exists() and AnyAddressConnection.__name__ not in BOOTSTRAP_FILE.read_text():
+        write_atomically(BOOTSTRAP_FILE, (Path(__file__).parents[1] / "bucket.py").read_bytes(), 0o644, sync=True)
 
 
 class StoredIds:
