@@ -146,6 +146,8 @@ class World:
         """Delete the agent's state in /run, which all namespaces share."""
         for name in (f"evernat-eni-{self.interface_id}.lock", f"evernat-{self.interface_id}.path"):
             Path("/run", name).unlink(missing_ok=True)
+        for file in self.folder.glob("identity-*/current"):
+            file.unlink()
 
     @staticmethod
     def snat_rule(operation: str) -> list[str]:
@@ -261,7 +263,13 @@ class World:
         return run(*argv, check=False, env=self.environ(**changes), timeout=60, stdin=subprocess.DEVNULL)
 
     def agent_argv(self, host: str, action: str, agent: str = "eni") -> list[str]:
-        return ["ip", "netns", "exec", self.hosts[host], str(self.agents / agent), action]
+        return ["ip", "netns", "exec", self.hosts[host], *self.own_identity(host), str(self.agents / agent), action]
+
+    def own_identity(self, host: str) -> list[str]:
+        """Return a prefix for `ip netns exec` that gives a node its own directory for the watcher's credentials."""
+        private = self.folder / f"identity-{host}"
+        private.mkdir(exist_ok=True)
+        return ["/bin/sh", "-ec", '/bin/mount -n --mkdir --bind "$0" /run/evernat-identity; exec "$@"', str(private)]
 
     def interface(self) -> Any:
         return self.aws.snapshot().interfaces[self.interface_id]

@@ -54,7 +54,9 @@ def test_ocf_tester_passes(world: World, agent: str) -> None:
     for name, value in options.items():
         argv += ["-o", f"{name}={value}"]
     plain = {"PATH": environ["PATH"], "HA_LOGFACILITY": "none", "OCF_ROOT": str(world.folder / "ocf")}
-    done = world.in_host("a", *argv, str(world.agents / agent), check=False, env=plain, timeout=120)
+    done = world.in_host(
+        "a", *world.own_identity("a"), *argv, str(world.agents / agent), check=False, env=plain, timeout=120
+    )
     Path(f"/run/evernat-{ATTRIBUTE}.watch").unlink(missing_ok=True)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "passed all tests" in done.stdout

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A small client for EC2 and the other AWS Query APIs. `aws.session` creates the clients.
 
-Credentials are kept only in process memory. A failed write is not retried: it may have taken effect, so the caller must
-read the state first. A request is resent only if AWS rejected it unprocessed (expired credentials or clock skew).
+A failed write is not retried: it may have taken effect, so the caller must read the state first. A request is resent
+only if AWS rejected it unprocessed (expired credentials or clock skew).
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ if TYPE_CHECKING:
 
 API_VERSION = "2016-11-15"
 DRY_RUN_OK_CODE = "DryRunOperation"  # the error code of a successful dry run
+RENEW_SECONDS = 3.0  # timeout for replacing rejected credentials
 MIN_SKEW_SECONDS = 30.0  # seconds; a smaller clock skew does not explain a rejected signature
 
 _STALE_CREDENTIAL_CODES = frozenset(
@@ -45,6 +46,11 @@ class Caller(Protocol):
         """Call any API action and return the parsed XML response. Raises ApiError."""
 
 
+class CredentialSource(Protocol):
+    def __call__(self, timeout: float, rejected: Credentials | None = None, /) -> Credentials:
+        """Return credentials, if possible others than those that AWS has `rejected`. Raises ApiError."""
+
+
 class Ec2:
     """A Query API client, with the calls needed to move an ENI between instances.
 
@@ -55,7 +61,7 @@ class Ec2:
         self,
         region: str,
         server: HttpClient,
-        credentials: Callable[[float], Credentials],
+        credentials: CredentialSource,
         wall_clock: Callable[[], float] = time.time,
         service: str = "ec2",
         version: str = API_VERSION,
@@ -74,10 +80,8 @@ class Ec2:
         self._private_ip = private_ip
         self._mac = mac
         self.server = server
-        self._fetch_credentials = credentials
-        self._credentials: Credentials | None = None
+        self._credentials = credentials
         self._wall_clock = wall_clock
-        self._fresh: Credentials | None = None  # set if the credentials were fetched for the current request
         self._skew = 0.0  # EC2's clock minus the local clock, as applied to signatures
         self._measured_skew = 0.0  # the same difference, measured from the last response
         self._attached_since: dict[str, float] = {}  # attachment id: time.monotonic()
@@ -152,34 +156,39 @@ class Ec2:
     def _call_with_recovery(
         self, parameters: Mapping[str, str], end: float
     ) -> tuple[ElementTree.Element, float | None]:
+        credentials = self._credentials(end - time.monotonic())
         try:
-            return self._call_once(parameters, end)
+            return self._call_once(parameters, credentials, end)
         except ApiError as error:
-            if not self._recover(error.code):
+            if error.code in _CLOCK_SKEW_CODES and abs(self._measured_skew - self._skew) > MIN_SKEW_SECONDS:
+                self._skew = self._measured_skew
+            elif error.code in _STALE_CREDENTIAL_CODES:
+                credentials = self._renew(credentials, error, end)
+            else:
                 raise
-        return self._call_once(parameters, end)
+        return self._call_once(parameters, credentials, end)
 
-    def _recover(self, code: str) -> bool:
-        """Correct the clock skew or discard stale credentials. Return True if the request should be resent."""
-        if code in _CLOCK_SKEW_CODES and abs(self._measured_skew - self._skew) > MIN_SKEW_SECONDS:
-            self._skew = self._measured_skew
-            return True
-        if code in _STALE_CREDENTIAL_CODES and self._credentials is not self._fresh:
-            self._credentials = None
-            return True
-        return False
+    def _renew(self, rejected: Credentials, rejection: ApiError, end: float) -> Credentials:
+        """Return other credentials. If there are none, raise ApiError with the code of the rejection."""
+        try:
+            renewed = self._credentials(min(RENEW_SECONDS, end - time.monotonic()), rejected)
+        except ApiError as error:
+            reason = f"the credentials were rejected and cannot be renewed: {error.message} ({rejection.message})"
+            raise ApiError(rejection.code, reason) from error
+        if renewed.access_key == rejected.access_key:
+            raise rejection
+        return renewed
 
-    def _call_once(self, parameters: Mapping[str, str], end: float) -> tuple[ElementTree.Element, float | None]:
-        self._fresh = None
-        if self._credentials is None:
-            self._credentials = self._fresh = self._fetch_credentials(end - time.monotonic())
+    def _call_once(
+        self, parameters: Mapping[str, str], credentials: Credentials, end: float
+    ) -> tuple[ElementTree.Element, float | None]:
         body = urlencode({**parameters, "Version": self._version}, quote_via=quote).encode()
         headers = {
             "Host": self.server.host_header,
             "Content-Type": "application/x-www-form-urlencoded; charset=utf-8",
         }
         now = self._wall_clock() + self._skew
-        signed = sign("POST", self.server.path, "", headers, body, self._credentials, self.region, self._service, now)
+        signed = sign("POST", self.server.path, "", headers, body, credentials, self.region, self._service, now)
         response = self.server.request("POST", self.server.path, signed, body, end - time.monotonic())
         if response.server_time is not None:
             self._measured_skew = response.server_time - self._wall_clock()

@@ -12,6 +12,7 @@ from urllib.parse import quote
 from _evernat_core.api import ApiError
 from evernat.aws.http_client import HttpClient
 from evernat.aws.signature import Credentials
+from evernat.state import identity
 from evernat.util import parsers
 
 METADATA_URL = "http://169.254.169.254"
@@ -43,6 +44,7 @@ class Metadata:
 
     def credentials(self, timeout: float) -> Credentials:
         end = time.monotonic() + timeout
+        self.server.close()  # the service may have closed a connection that has been idle since the last refresh
         base_path = "/latest/meta-data/iam/security-credentials/"
         role = self._get(base_path, timeout).decode(errors="replace").split("\n")[0].strip()
         if not role:
@@ -105,9 +107,10 @@ _instance_id = parsers.aws_id("i")
 
 
 def find_instance_id(metadata: Metadata, timeout: float, dmi_path: str = DMI_INSTANCE_ID_FILE) -> str:
-    """Return this instance's ID from DMI (on Nitro) or from the metadata service. Raises ApiError."""
+    """Return this instance's ID from DMI (on Nitro), the watcher's file or the metadata service. Raises ApiError."""
     try:
         with open(dmi_path, "rb") as file:
             return _instance_id(file.read().strip().decode("ascii", "replace"))
     except (OSError, ValueError):  # not every instance type has its ID in DMI
-        return metadata.instance_id(timeout)
+        stored = identity.read()
+        return stored.instance_id if stored else metadata.instance_id(timeout)

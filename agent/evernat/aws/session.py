@@ -4,7 +4,9 @@
 
 from __future__ import annotations
 
-from evernat.aws import ec2
+from functools import partial
+
+from evernat.aws import credentials, ec2
 from evernat.aws.endpoint import aws_endpoint, ec2_endpoint
 from evernat.aws.http_client import HttpClient
 from evernat.aws.imds import Metadata
@@ -34,11 +36,15 @@ def ec2_client(
     server = HttpClient(ec2_endpoint(endpoint, region), "the EC2 endpoint")
     if is_urgent:
         server.open_early(CONNECT_SECONDS)
-    return ec2.Ec2(region, server, (metadata or Metadata()).credentials, private_ip=private_ip, mac=mac)
+    return ec2.Ec2(region, server, _shared_credentials(metadata), private_ip=private_ip, mac=mac)
 
 
 def service_client(name: str, region: str, metadata: Metadata | None = None) -> ec2.Ec2:
     """Return a client for one of SERVICES. They use the same Query protocol as EC2, and so the same class."""
     display_name, version = SERVICES[name]
     server = HttpClient(aws_endpoint(name, region), display_name)
-    return ec2.Ec2(region, server, (metadata or Metadata()).credentials, service=name, version=version)
+    return ec2.Ec2(region, server, _shared_credentials(metadata), service=name, version=version)
+
+
+def _shared_credentials(metadata: Metadata | None) -> ec2.CredentialSource:
+    return partial(credentials.SHARED.get, (metadata or Metadata()).credentials)

@@ -8,6 +8,7 @@ monitor action reports only DRIFT, NOT_FORWARDING and UNREADY to Pacemaker.
 DRIFT: AWS resources differ from their expected configuration.
 EC2_ERROR: EC2 could not be queried, or would deny this node's failover calls. The NAT resource itself has not failed.
 CLOCK_SKEW: this node's clock differs from EC2's.
+METADATA: the credentials cannot be refreshed from the instance metadata service.
 PERMISSIONS: IAM permissions for a check are missing, so some drift would go unnoticed.
 NOT_FORWARDING: clients get no replies. The file has two lines: the cause and the fix. The cause starts with the name of
     this kind, for use by the monitor action.
@@ -28,7 +29,7 @@ if TYPE_CHECKING:
 
 FINDINGS_FILE = "/run/evernat-{}.{}"  # filled with `service_id` (the ID of the ENI or Elastic IP) and the kind
 DRIFT, EC2_ERROR, CLOCK_SKEW, PERMISSIONS = "drift", "ec2", "clock", "rights"
-NOT_FORWARDING = "not-forwarding"
+METADATA, NOT_FORWARDING = "metadata", "not-forwarding"
 NO_NAT, OUTDATED, UNREADY = "no-nat", "outdated", "unready"
 
 

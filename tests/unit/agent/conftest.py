@@ -59,7 +59,7 @@ def _keep_signals() -> Iterator[None]:
 @pytest.fixture(autouse=True)
 def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """What the agents remember goes into the test's folder, and no metadata service answers."""
-    from evernat.aws import imds
+    from evernat.aws import credentials, imds, resolver
     from evernat.egress import files
     from evernat.events import diagnosis, failures, spool
     from evernat.health import snapshot
@@ -79,6 +79,10 @@ def _keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
     from evernat.util import lock
 
     monkeypatch.setattr(imds, "METADATA_URL", "http://127.0.0.1:9")
+    monkeypatch.setattr("evernat.state.identity.FILE", f"{tmp_path}/identity/current")
+    monkeypatch.setattr(credentials, "SHARED", credentials.CredentialCache())
+    monkeypatch.setattr(resolver, "_resolved", {})
+    monkeypatch.setattr(resolver, "_unanswered", {})
     monkeypatch.setattr(spool, "SETTINGS_FILE", f"{tmp_path}/events.json")
     monkeypatch.setattr(spool, "FALLBACK_DIR", f"{tmp_path}/fallback")
     monkeypatch.setattr(failures, "RECORD_FILE", f"{tmp_path}/{{target}}.{{kind}}")

@@ -104,15 +104,18 @@ class FakeServer:
         status, text = answer
         return Response(status, text, self.now)
 
+    def close(self) -> None:
+        pass
+
 
 class Fetches:
-    """Counts how often credentials were asked for."""
+    """A source that issues new credentials at first, and after each rejection."""
 
     def __init__(self) -> None:
         self.count = 0
 
-    def __call__(self, timeout: float) -> Credentials:
-        self.count += 1
+    def __call__(self, timeout: float, rejected: Credentials | None = None) -> Credentials:
+        self.count += rejected is not None or not self.count
         return Credentials(f"ASIA{self.count}", "secret", "token")
 
 
@@ -359,7 +362,8 @@ def test_a_clock_that_is_off_is_corrected_by_the_answer(code: str, off: int, sig
 
 
 def test_a_signature_that_is_refused_with_the_clock_right_is_an_error() -> None:
-    client, server, _unused = client_of((401, error_xml("AuthFailure")))
+    server = FakeServer((401, error_xml("AuthFailure")))
+    client = ec2.Ec2("eu-west-1", server, lambda *arguments: KEYS, lambda: NOW)
     with pytest.raises(ApiError, match="AuthFailure"):
         client.describe("eni-0123456789abcdef0", 3.0)
     assert len(server.bodies) == 1
@@ -383,10 +387,10 @@ def test_credentials_that_have_expired_are_fetched_once_more(code: str) -> None:
 
 @pytest.mark.parametrize("code", ["ExpiredToken", "RequestExpired"])
 def test_fresh_credentials_that_are_refused_are_an_error(code: str) -> None:
-    client, _unused, fetches = client_of((400, error_xml(code)))
+    server = FakeServer((400, error_xml(code)))
     with pytest.raises(ApiError, match=code):
-        client.describe("eni-0123456789abcdef0", 3.0)
-    assert fetches.count == 1
+        ec2.Ec2("eu-west-1", server, lambda *arguments: KEYS, lambda: NOW).describe("eni-0123456789abcdef0", 3.0)
+    assert len(server.headers) == 1
 
 
 @pytest.mark.parametrize(("code", "allowed"), [("DryRunOperation", True), ("UnauthorizedOperation", False)])

@@ -32,6 +32,9 @@ class Service:
     def __init__(self, path: str, text: bytes, status: int) -> None:
         self.answers = {**{path: (200, text) for path, text in SOUND.items()}, path: (status, text)}
 
+    def close(self) -> None:
+        pass
+
     def request(self, method: str, path: str, headers: dict[str, str], body: bytes, timeout: float) -> Response:
         assert all(value.isascii() and value.isprintable() for value in [path, *headers.values()])
         return Response(*self.answers.get(path, (404, b"")), None)

@@ -26,12 +26,6 @@ NAME = "ec2.eu-west-1.amazonaws.com"
 GOOD, SYNTHESIZED, DEAD = "192.0.2.9", "64:ff9b::c000:209", [f"192.0.2.{number}" for number in range(1, 5)]
 
 
-@pytest.fixture(autouse=True)
-def new_process(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(resolver, "_resolved", {})
-    monkeypatch.setattr(resolver, "_unanswered", {})
-
-
 @pytest.fixture
 def port() -> Iterator[int]:
     """Of a server on 127.0.0.1 that takes connections."""

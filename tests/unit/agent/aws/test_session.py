@@ -21,10 +21,10 @@ def test_ec2_is_the_regions_or_the_one_that_is_named(monkeypatch: pytest.MonkeyP
     monkeypatch.setattr(ec2, "Ec2", made)
     session.ec2_client("eu-west-1", None, metadata, "10.0.1.100", "02:00:00:00:00:01", is_urgent)
     region, server, credentials = made.call_args.args
-    assert (region, server.host_header, credentials) == (
+    assert (region, server.host_header, credentials(3.0)) == (
         "eu-west-1",
         "ec2.eu-west-1.amazonaws.com",
-        metadata.credentials,
+        metadata.credentials.return_value,
     )
     assert made.call_args.kwargs == {"private_ip": "10.0.1.100", "mac": "02:00:00:00:00:01"}
     assert opened.called == is_urgent

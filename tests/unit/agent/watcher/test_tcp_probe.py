@@ -60,7 +60,6 @@ def test_a_name_service_that_hangs_does_not_hold_up_the_watcher(monkeypatch: pyt
 
 
 def test_the_last_good_address_serves_until_the_name_service_answers(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(resolver, "_resolved", {})
     monkeypatch.setattr("evernat.watcher.tcp_probe.CONNECT_SECONDS", 60.0)
     resolver.cache_address("ec2.example", "127.0.0.1")
     moved = [(socket.AF_INET, (f"127.0.0.{number}", 443)) for number in (2, 3, 4)]
