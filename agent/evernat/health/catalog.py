@@ -81,6 +81,7 @@ KINDS = {
     "drift": (WARNING, f"{fixes.SITE_DEPLOY}, which corrects the change in AWS"),
     "ec2": (WARNING, f"{fixes.SITE_VERIFY}: it names the missing IAM permission, or why EC2 does not respond"),
     "rights": (WARNING, f"{fixes.SITE_DEPLOY}; if you manage the IAM role yourself, add the permission to it"),
+    "metadata": (WARNING, "check the instance's IAM role and metadata options, and rules that block 169.254.169.254"),
     "clock": (WARNING, "point systemd-timesyncd or chrony at 169.254.169.123; EC2 rejects calls at 5 min of skew"),
     "path": (WARNING, "check the subnet's route to the internet gateway, its network ACL and the Elastic IP"),
     "path-failed": (

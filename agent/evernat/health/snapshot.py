@@ -114,6 +114,7 @@ class Snapshot:
         self.unfit: list[str] = []  # why this standby's own ENI could not carry client traffic
         self.not_forwarding: list[str] = []  # cause and fix
         self.ec2: list[str] = []  # why EC2 is unreachable, or would refuse a failover
+        self.metadata: list[str] = []  # why the credentials cannot be refreshed
         self.clock: list[str] = []  # clock offset from EC2
         self.rights: list[str] = []  # IAM permissions that the drift check lacks
         self.outdated_nodes: list[str] = []  # nodes whose settings are older than their peer's
@@ -276,6 +277,7 @@ def _take(service: Service, results: Mapping[str, tuple[int, str]], is_root: boo
             snapshot.unfit = findings.read(service_id, findings.UNREADY)
             snapshot.not_forwarding = findings.read(service_id, findings.NOT_FORWARDING)
             snapshot.ec2 = findings.read(service_id, findings.EC2_ERROR)
+            snapshot.metadata = findings.read(service_id, findings.METADATA)
             snapshot.clock = findings.read(service_id, findings.CLOCK_SKEW)
             snapshot.rights = findings.read(service_id, findings.PERMISSIONS)
             snapshot.outdated_nodes = findings.read(service_id, findings.OUTDATED)

@@ -440,6 +440,7 @@ def _local_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
                 *([f"this node may not take over: {snapshot.waits_for_ec2}"] if snapshot.waits_for_ec2 else []),
             ],
         ),
+        ("metadata", snapshot.metadata),
         ("clock", snapshot.clock),
         ("rights", snapshot.rights),
         ("reboot", snapshot.outdated),

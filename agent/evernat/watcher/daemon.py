@@ -49,6 +49,8 @@ def spawn(call: Call, path: str) -> None:
 
 
 def _run_daemon(call: Call, path: str) -> None:
+    from evernat.watcher import identity_keeper  # only the daemon needs HTTP and TLS
+
     last = read_beat(path)  # read before locking, because closing the file would release the lock
     file = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
     fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -98,7 +100,8 @@ def _run_daemon(call: Call, path: str) -> None:
 
     signal.signal(signal.SIGTERM, end)
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
-    daemon.run()
+    with identity_keeper.running(settings.service_id, call.log):
+        daemon.run()
 
 
 def _is_starting(service_id: str) -> bool:

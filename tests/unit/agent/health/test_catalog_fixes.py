@@ -114,6 +114,7 @@ def all_wrong(found: Snapshot) -> None:
     found.drift = ["DeleteOnTermination is on", "the source/dest check is on"]
     found.not_forwarding = ["not-forwarding: a chain drops them"]
     found.ec2, found.clock, found.fast_path = ["UnauthorizedOperation"], ["10 min behind"], "packets did not leave"
+    found.metadata = ["this node cannot refresh its credentials"]
     found.restarts, found.rights = ["corosync.service"], ["ec2:DescribeNetworkAcls"]
     found.limits, found.updates, found.outdated = ["pps"], ["corosync"], ["its kernel is old"]
     found.outdated_nodes = ["nat-b"]

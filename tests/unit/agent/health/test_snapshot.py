@@ -127,7 +127,7 @@ def test_each_source_has_its_field(here: Host) -> None:
     here.write("ELASTIC_IP_FILE", "198.51.100.7\n")
     here.write("PENDING_UPGRADES_FILE", "corosync\npacemaker\n")
     here.write("HOSTS_FILE", json.dumps([{"name": "nat-a", "zone": "eu-west-1a"}]))
-    for kind in ("drift", "ec2", "clock", "rights", "not-forwarding"):
+    for kind in ("drift", "ec2", "metadata", "clock", "rights", "not-forwarding"):
         here.write(f"{INTERFACE_ID}.{kind}", f"of {kind}\n")
     api_errors.count("Timeout")
     moves.record({"at": 1.0, "eni": "eni-1"})
@@ -136,6 +136,7 @@ def test_each_source_has_its_field(here: Host) -> None:
         "pair": "nat", "name": "nat-a", "elastic_ip": "198.51.100.7", "here": True, "no_cluster": "", "cut_from": [],
         "machines": {"nat-a": {"name": "nat-a", "zone": "eu-west-1a"}}, "updates": ["corosync", "pacemaker"],
         "drift": ["of drift"], "ec2": ["of ec2"], "clock": ["of clock"], "rights": ["of rights"],
+        "metadata": ["of metadata"],
         "not_forwarding": ["of not-forwarding"], "faults": [], "check_error": "", "repeated": ["repaired 3 times"],
         "watcher": "", "barred": 0, "barred_code": "active", "barred_why": "this node is active",
         "fast_path": "it lost packets",
