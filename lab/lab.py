@@ -47,8 +47,9 @@ from lab.hosts.wait import wait_until
 from lab.network_mapping import interface_of, network_of
 from lab.operator import Operator, furnish, set_resolver, unfurnish
 from lab.vpc import dns64
-from lab.vpc.fabric import API_ADDRESS, METADATA_ADDRESS, SERVER_ADDRESSES, Fabric
+from lab.vpc.fabric import API_ADDRESSES, METADATA_ADDRESS, SERVER_ADDRESSES, Fabric
 from lab.vpc.latency import DEFAULT_SECONDS
+from lab.vpc.rules import RESOLVER_ADDRESS
 
 log = logging.getLogger(__name__)
 
@@ -167,6 +168,7 @@ class Lab:
         # its answer.
         self.taps: list[Hooks] = []
         self._check_ip: Listener | None = None
+        self.resolver: dns64.Server | None = None  # the VPC resolver's IPv4 endpoint
         self._lock: IO[str] | None = None
         self._firmware = threading.Thread(target=self._reboot_who_wants, name="firmware", daemon=True)
         self._power = threading.Lock()  # one boot at a time is decided
@@ -233,6 +235,8 @@ class Lab:
                 self._firmware.join()
             if self._check_ip is not None:
                 self._check_ip.stop()
+            if self.resolver is not None:
+                self.resolver.close()
             self.aws.close()  # first: its threads boot and plug
             for host in list(self.hosts.values()):
                 host.destroy()
@@ -247,7 +251,7 @@ class Lab:
     # -- what the operator works with
 
     def operator_environment(self) -> dict[str, str]:
-        reached = access.environment(f"https://{self._api_address}", self.aws.settings.region)
+        reached = access.environment(f"https://{self._api_addresses[0]}", self.aws.settings.region)
         authority = str(self.state / "ca" / "ca.crt")  # boto3 and Python trust different ones
         return {**reached, "AWS_CA_BUNDLE": authority, "SSL_CERT_FILE": authority}
 
@@ -272,21 +276,24 @@ class Lab:
         return path
 
     @property
-    def _api_address(self) -> str:
-        return ENDPOINT_ADDRESS if self.settings.private else API_ADDRESS
+    def _api_addresses(self) -> tuple[str, ...]:
+        return (ENDPOINT_ADDRESS,) if self.settings.private else API_ADDRESSES
 
     def _serve(self) -> None:
-        """The API: on loopback for the lab itself, over TLS under AWS's names for all others. IMDS for the hosts."""
+        """Serve DNS, IMDS and the API: on loopback for the lab itself, and over TLS for all others."""
         authority = tls.make_ca(self.state / "ca")
         names = api_names(self.aws.settings.region)
-        context = tls.server_context(tls.make_cert(authority, names, [API_ADDRESS, ENDPOINT_ADDRESS]))
+        context = tls.server_context(tls.make_cert(authority, names, [*API_ADDRESSES, ENDPOINT_ADDRESS]))
         host, port = self.aws.listen("127.0.0.1", 0)
         self._endpoint = f"http://{host}:{port}"
-        self.aws.listen(API_ADDRESS, 443, tls=context, netns=self.fabric.internet_netns)
+        for address in API_ADDRESSES:
+            self.aws.listen(address, 443, tls=context, netns=self.fabric.internet_netns)
         if self.settings.private:
             self.fabric.add_endpoint(ENDPOINT_ADDRESS)
             self.aws.listen(ENDPOINT_ADDRESS, 443, tls=context, netns=self.fabric.vpc_netns)
         self.aws.listen_imds(METADATA_ADDRESS, 80, netns=self.fabric.vpc_netns)
+        self.fabric.names.update({**dict.fromkeys(names, self._api_addresses), CHECK_IP_NAME: CHECK_IP_ADDRESS})
+        self.resolver = dns64.Server(self.fabric.vpc_netns, self.fabric.names, self.fabric.has_dns64, RESOLVER_ADDRESS)
         self.ec2 = self.client("ec2")
         check_ip = tls.server_context(tls.make_cert(authority, [CHECK_IP_NAME], []))
         self._check_ip = Listener(
@@ -304,7 +311,6 @@ class Lab:
             if zone.ipv6:
                 namespace = self.fabric.add_client(zone.ipv6.subnet_id, zone.ipv6.client_address, zone.ipv6.client)
                 set_resolver(namespace, dns64.ADDRESS)
-        self.fabric.names[CHECK_IP_NAME] = CHECK_IP_ADDRESS
 
     def _make_office(self) -> str:
         """The namespace of an operator in the VPC. The endpoint's address is taken, so that no host gets it."""
@@ -368,10 +374,8 @@ class Lab:
         return interface.public_ips[interface.private_ips[0]]
 
     def files_for(self, instance: InstanceRecord) -> dict[str, str | bytes | File]:
-        """What DNS and the AMI's trust store would have given a host. cloud-init asks for the rest."""
-        names = " ".join(api_names(self.aws.settings.region))
+        """What the AMI's trust store would have given a host. cloud-init asks for the rest."""
         return {
-            "/etc/hosts": f"127.0.0.1 localhost\n{self._api_address} {names}\n{CHECK_IP_ADDRESS} {CHECK_IP_NAME}\n",
             TRUSTED: self._trusted(self._releases[instance.image_id]),
             **dict.fromkeys(AUTHORITY, (self.state / "ca" / "ca.crt").read_text()),
             "/etc/cloud/cloud.cfg.d/90_dpkg.cfg": "datasource_list: [Ec2]\n",  # it looks for EC2 in no container

@@ -21,7 +21,7 @@ import socket
 import threading
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from ipaddress import IPv4Network, ip_address
+from ipaddress import IPv4Address, IPv4Network, ip_address
 from types import TracebackType
 
 from lab import netns
@@ -32,7 +32,8 @@ from lab.vpc.network import Ingress, Interface, NatGateway, Network, SecurityGro
 GATEWAY_ADDRESS = "192.0.2.1"
 SERVER_ADDRESSES = (rules.INTERNET_ROUTER, "192.0.2.20")
 OPERATOR_ADDRESS = "192.0.2.50"
-API_ADDRESS = "192.0.2.100"
+API_NETWORK = "192.0.2.100/30"
+API_ADDRESSES = ("192.0.2.100", "192.0.2.101", "192.0.2.102")
 METADATA_ADDRESS = rules.METADATA_ADDRESS
 BRIDGE_MAC = "02:00:c0:00:02:01"  # fixed: a bridge's own choice changes with its ports
 
@@ -122,7 +123,7 @@ class Fabric:
         self.vpc_netns = self._namespace("vpc")
         self.internet_netns = self._namespace("inet")
         self.operator_netns = self._namespace("oper")
-        self.names: dict[str, str] = {}  # what the IPv6 resolver serves: the IPv4 address of each name
+        self.names: dict[str, str | tuple[str, ...]] = {}  # what the VPC resolver serves: each name's IPv4 addresses
         self._has_ipv6 = ipv6
         self._ipv6: ipv6_router.Ipv6Router | None = None
         self._lock = threading.RLock()
@@ -152,7 +153,7 @@ class Fabric:
             namespaces.sysctl(self.internet_netns, _INTERNET_SWITCHES)
             namespaces.ip(self.vpc_netns, self._router_lines())
             namespaces.sysctl(self.vpc_netns, {f"ipv4/conf/{rules.INTERNET_DEVICE}/proxy_arp": 0})
-            namespaces.ip(self.internet_netns, _outside_lines((*SERVER_ADDRESSES, API_ADDRESS)))
+            namespaces.ip(self.internet_netns, _outside_lines((*SERVER_ADDRESSES, *API_ADDRESSES)))
             namespaces.ip(self.operator_netns, _outside_lines((OPERATOR_ADDRESS,)))
             if self._has_ipv6:
                 self._ipv6 = ipv6_router.Ipv6Router(self.vpc_netns, self.names)
@@ -387,7 +388,7 @@ class Fabric:
         clients = tuple(rules.device_name(interface.id) for interface in self._clients.values())
         zones = {zone: tuple(links) for zone, links in self._zones().items()}
         active = itertools.chain.from_iterable(self._faults.values())
-        namespaces.nft(self.vpc_netns, faults_ruleset(active, Links(hosts, clients, (API_ADDRESS,), zones)))
+        namespaces.nft(self.vpc_netns, faults_ruleset(active, Links(hosts, clients, API_ADDRESSES, zones)))
 
     # --- inside -------------------------------------------------------------------------------------------------------
 
@@ -553,6 +554,11 @@ class Fabric:
                 for primary in interface.private_ips[:1]
             ),
         ]
+
+    def has_dns64(self, client: str) -> bool:
+        """Return whether an IPv4 address is in a subnet with DNS64."""
+        subnets = [each for each in self._network.subnets if each.dns64 and each.cidr]
+        return any(IPv4Address(client) in IPv4Network(each.cidr) for each in subnets)
 
     def _lease(self, mac: str) -> dhcp.Lease | None:
         """What DHCP tells a plugged interface. Takes no lock: who holds it may wait for the server to end."""

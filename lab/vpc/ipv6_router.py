@@ -17,7 +17,7 @@ _SYSCTLS = {"ipv6/conf/default/accept_dad": 0, "ipv6/conf/all/forwarding": 1, **
 class Ipv6Router:
     """Routes, filters, link services and DNS64 in the router's namespace. `names` is the resolver's data."""
 
-    def __init__(self, namespace: str, names: Mapping[str, str]) -> None:
+    def __init__(self, namespace: str, names: dns64.Names) -> None:
         self._namespace = namespace
         self._network = Network()
         self._links: Mapping[str, ipv6_link.Link] = {}

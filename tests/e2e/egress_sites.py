@@ -7,7 +7,6 @@ from __future__ import annotations
 import contextlib
 import shutil
 import socket
-import socketserver
 import ssl
 import subprocess
 import sys
@@ -23,7 +22,6 @@ from lab import netns
 from lab.child import Child
 from lab.hosts import image
 from lab.lab import Lab
-from lab.vpc.rules import RESOLVER_ADDRESS
 
 SECONDS = 120.0  # longer than TCP's backoff after a failover on a busy machine
 MAX_CONNECTIONS = 800  # within the usual limit of 1,024 open files
@@ -38,11 +36,6 @@ exec chroot "$0" "$@"
 """
 
 
-class _Resolver(socketserver.DatagramRequestHandler):
-    def handle(self) -> None:
-        self.wfile.write(egress_servers.resolve(self.rfile.read(), egress_servers.OTHER_CDN))
-
-
 @contextlib.contextmanager
 def sites(lab: Lab) -> Iterator[None]:
     """Run the servers. The nodes need no setup: they trust the lab's CA and get the VPC resolver by DHCP."""
@@ -55,9 +48,8 @@ def sites(lab: Lab) -> Iterator[None]:
         servers = Child(["ip", "netns", "exec", namespace, sys.executable, egress_servers.__file__, str(folder)])
         cleanup.callback(servers.kill)
         servers.line(SECONDS)
-        resolver = netns.enter(lab.fabric.vpc_netns, lambda: socketserver.UDPServer((RESOLVER_ADDRESS, 53), _Resolver))
-        egress_servers.background(cleanup.enter_context(resolver).serve_forever)
-        cleanup.callback(resolver.shutdown)
+        lab.resolver.forward = lambda query: egress_servers.resolve(query, egress_servers.OTHER_CDN)
+        cleanup.callback(setattr, lab.resolver, "forward", None)
         yield
 
 

@@ -8,12 +8,15 @@ import os
 import socket
 import time
 from collections.abc import Iterator
+from dataclasses import replace
 
 import pytest
+from dead_addresses import add_dead_addresses, assert_dead_address_is_first
 from names import lab_name
 from test_trial import Killed, beyond_the_policy, left_of_trial, tried
 
 from lab import netns
+from lab.aws import IMDS, Fault
 from lab.cluster import wait_for
 from lab.lab import Delays, Lab, LabSettings
 from lab.pair import Pair
@@ -33,7 +36,10 @@ def udp() -> socket.socket:
 
 @pytest.fixture(scope="module")
 def built() -> Iterator[Services]:
-    with Lab(LabSettings(name=lab_name("eip"), delays=Delays(api=0.05, reassign=1.0))) as lab:
+    with Lab(LabSettings(name=lab_name("eip"), delays=Delays(api=0.05, reassign=1.0), ipv6=True)) as lab:
+        add_dead_addresses(lab)
+        # Without NAT64, the IPv6-only client sends no traffic.
+        lab.account = replace(lab.account, zones=(replace(lab.account.zones[0], ipv6=None),))
         pair = Pair(lab)
         pair.install()
         pair.set_variables({"provision_failover": "elastic_ip"})
@@ -50,6 +56,33 @@ def services(built: Services) -> Services:
 def test_a_switchover_loses_no_packet(services: Services) -> None:
     assert harmed(services.play(lambda: services.move("nat-a", "nat-b"))) == {}
     assert services.holders() == {"nat-a": "nat-b"}
+
+
+def test_connections_survive_a_power_cut_despite_dead_addresses(services: Services) -> None:
+    lab = services.lab
+    assert_dead_address_is_first(lab)
+    seen = services.play(lambda: lab.power_cut(lab.pair()[0]))["client"]
+    print(seen)
+    assert seen.outage_ms > 0
+    assert seen.has_all_connections()
+
+
+def test_a_standby_without_imds_reports_that_and_takes_over(services: Services) -> None:
+    lab = services.lab
+    active, standby = lab.pair()
+
+    def kinds() -> set[str]:
+        return {trouble["kind"] for trouble in services.said(standby).get("troubles", [])}
+
+    lab.aws.faults.add(Fault("hang", IMDS, standby))
+    wait_for("the standby reports IMDS", lambda: "metadata" in kinds(), SETTLED_LIMIT, services.told)
+    assert "ec2" not in kinds()
+    seen = services.play(lambda: lab.power_cut(active))["client"]
+    print(seen)
+    assert seen.outage_ms > 0
+    assert seen.has_all_connections()
+    lab.aws.faults.clear()
+    wait_for("the warning has cleared", lambda: "metadata" not in kinds(), SETTLED_LIMIT, services.told)
 
 
 def test_a_single_udp_exchange_survives_a_power_cut(services: Services) -> None:

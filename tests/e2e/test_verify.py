@@ -13,7 +13,7 @@ import pytest
 from pair_under_test import PairUnderTest
 
 from lab.lab import CHECK_IP_ADDRESS
-from lab.vpc.fabric import API_ADDRESS
+from lab.vpc.fabric import API_NETWORK
 
 POLICY = "move-the-interface"
 # Its block runs while the trouble is there.
@@ -122,7 +122,7 @@ def option(change: str) -> str:
 
 
 DEAF = "INPUT --source 10.0.1.100 --protocol icmp --jump DROP"
-CUT_OFF = f"route {{}} blackhole {API_ADDRESS}/32"
+CUT_OFF = f"route {{}} blackhole {API_NETWORK}"
 ANSWERS = f"iptables --table raw {{}} PREROUTING --source {CHECK_IP_ADDRESS} --jump DROP"
 TROUBLES: dict[str, tuple[Trouble, str]] = {
     "a host is stopped": (stopped_host, "no standby could take over"),

@@ -6,6 +6,9 @@ from __future__ import annotations
 
 import pytest
 from cluster import Clients, cluster_on_lab, dead_connections
+from dead_addresses import add_dead_addresses, assert_dead_address_is_first
+
+from lab.services import Services
 
 pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
 
@@ -13,6 +16,7 @@ pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
 @pytest.fixture(scope="module")
 def cluster(installed, tmp_path_factory):
     with cluster_on_lab("tf64", tmp_path_factory.mktemp("module"), ipv6=True) as cluster:
+        add_dead_addresses(cluster.lab)
         cluster.set(zones={"a": cluster.zone(0)}, failover="elastic_ip")
         cluster.tofu.apply()
         yield cluster
@@ -28,6 +32,15 @@ def clients(cluster):
 def routes(cluster):
     table = cluster.lab.aws.snapshot().route_tables[cluster.lab.account.private_route_table_id]
     return {route.cidr: route.target_id for route in table.routes}
+
+
+def test_connections_survive_a_power_cut_despite_dead_addresses(cluster, clients):
+    assert_dead_address_is_first(cluster.lab)
+    cluster.lab.power_cut(cluster.instances()["nat-a"])
+    [record] = clients.stop().values()
+    assert (record.died(), len(record.outages)) == ([], 1), record.outages
+    assert record.egress_addresses() == cluster.tofu.outputs()["nat_public_ips"]
+    Services(cluster).bring_home()
 
 
 def test_enabling_serves_ipv6_clients_and_disturbs_no_ipv4_client(cluster, clients):
