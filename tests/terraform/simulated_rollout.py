@@ -93,6 +93,7 @@ class World:
             cloud.HttpClient: {"request": self._signal},
             node: {"STATE_DIR": folder, "APPLIED_INVENTORY_FILE": folder / "applied",
                    "ROLLOUT_STATUS_FILE": folder / "status", "DROP_INS": {}, "BOOTSTRAP_FILE": folder / "bucket.py"},
+            route_repair.maintenance: {"is_on": lambda *_: "maintenance" in self.problems},
             vpc_cache: {"CACHE_FILE": self._run_folder / "vpc"},
             change_marker: {"MARKER_FILE": str(folder / "changing")},
             cutover: {"PENDING_FILE": str(folder / "cutover")},

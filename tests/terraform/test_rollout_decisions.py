@@ -255,6 +255,12 @@ def test_only_a_route_to_a_peer_counts_as_misrouted():
     assert found == [clients.Route("one")]
 
 
+@pytest.mark.parametrize(("host", "expected"), [("nat-a", False), ("nat-b", True)])
+def test_apply_fails_back_to_no_node_with_a_path_failure(host, expected):
+    status = {"services": [{"name": "nat-a", "holder": "nat-b"}], "troubles": [{"kind": "path-failed", "host": host}]}
+    assert readiness.may_fail_back(status, "nat-a") is expected
+
+
 # --- the cutover
 
 

@@ -204,6 +204,13 @@ def test_a_route_to_the_standby_is_repaired_once_the_drift_check_reports_it(prep
     assert (world.routes["rtb-a"], management_calls(world)) == ("eni-a", set())
 
 
+def test_no_route_is_repaired_in_maintenance_mode(prepare: Prepare) -> None:
+    world = prepare(settled_in_one_zone)
+    world.routes["rtb-a"], world.problems = "eni-b", ["drift", "maintenance"]
+    world.run(90, until_outcome=False)
+    assert world.routes["rtb-a"] == "eni-b"
+
+
 def test_a_new_lifecycle_state_is_reported_within_a_minute(prepare: Prepare) -> None:
     world = prepare(settled_in_one_zone)
     world.lifecycle = "Standby"

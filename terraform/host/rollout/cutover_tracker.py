@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+from evernat.pacemaker import maintenance
 from evernat.state import cutover as marker
 from rollout import clients, cutover
 from rollout.cloud import Cloud
@@ -23,7 +24,7 @@ class CutoverTracker:
     def update(self, target: Target, vpc: clients.Vpc, is_settled: bool) -> bool:
         """Mark the pending addresses and routes. Return whether a cutover is needed and allowed.
 
-        Another NAT loses its address only while `apply` waits.
+        Another NAT loses its address only while `apply` waits. The same holds for any cutover in maintenance mode.
         """
         holders = self._read_holders(target, is_settled)
         if pending := cutover.pending_ids(target, holders, vpc):
@@ -31,7 +32,8 @@ class CutoverTracker:
         else:
             marker.end()
         self.awaited, wait = cutover.awaited_addresses(target, holders), self._waits.instances
-        return bool(self.awaited) and (not target.config.take_over or (wait is not None and wait.is_open))
+        is_requested = wait is not None and wait.is_open
+        return bool(self.awaited) and (is_requested or not (target.config.take_over or maintenance.is_on()))
 
     def _read_holders(self, target: Target, is_settled: bool) -> dict[str, str]:
         """Return the holders of those egress IPs that may be elsewhere on purpose."""

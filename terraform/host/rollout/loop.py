@@ -368,7 +368,7 @@ class Run:
     def _fail_back_once(self, target: Target) -> None:
         """Take the own egress IP back now, instead of after cluster_home_after. No packet is lost."""
         is_wanted = str(target.variables.get("cluster_home_after")) != "0" and not self._has_failed_back
-        if is_wanted and readiness.is_failed_over(self._report.status, self._host):
+        if is_wanted and readiness.may_fail_back(self._report.status, self._host):
             self._has_failed_back, self._status_at = True, float("-inf")
             try:
                 self._node.fail_back()

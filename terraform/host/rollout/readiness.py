@@ -60,6 +60,14 @@ def is_failed_over(status: Json, host: str) -> bool:
     return any(each["name"] == host and each["holder"] not in (host, "", None) for each in status.get("services") or ())
 
 
+def may_fail_back(status: Json, host: str) -> bool:
+    """Return whether the egress IP of `host` has failed over, and `host` has no unresolved path failure."""
+    return is_failed_over(status, host) and not any(
+        each["kind"] == "path-failed" and each["host"] == host and each.get("service") in (host, None)
+        for each in status.get("troubles") or ()
+    )
+
+
 def problems(status: Json) -> list[str]:
     return [f"{each['level']}: {each['text']}. To fix it: {each['remedy']}" for each in status.get("troubles") or ()]
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import time
 
+from evernat.pacemaker import maintenance
 from rollout import clients
 from rollout.cloud import Cloud
 from rollout.model import Json, Target
@@ -26,16 +27,18 @@ class RouteRepair:
         return bool(self._misrouted_since)
 
     def run(self, target: Target, vpc: clients.Vpc, status: Json) -> None:
-        """Replace the routes that have been wrong for the grace period. Raises ServiceError."""
+        """Replace routes that are wrong after the grace period, except in maintenance mode. Raises ServiceError."""
         nodes = target.config.variables["cluster_nodes"]
         interface_id = next((node.get("interface_id", "") for node in nodes if node["name"] == self._host), "")
         active = {each["name"] for each in status.get("services") or () if each["holder"] == self._host}
         suspects = {
-            node["allocation_id"]: clients.misrouted(node, interface_id, target.variables, vpc)
+            node["allocation_id"]: misrouted
             for node in nodes
             if interface_id and node["name"] in active and "allocation_id" in node
+            if (misrouted := clients.misrouted(node, interface_id, target.variables, vpc))
+            and not maintenance.is_on(f"eip-{node['name']}")
         }
-        addresses = self._cloud.addresses_on(interface_id) if any(suspects.values()) else []
+        addresses = self._cloud.addresses_on(interface_id) if suspects else []
         routes, now = (
             [route for each in addresses for route in suspects.get(each["AllocationId"], ())],
             time.monotonic(),
