@@ -221,15 +221,15 @@
   test: tests/unit/agent/resources/eip/test_mover.py::test_ec2_is_asked_in_its_own_words
 
 - mutant: a node still updates routes after losing the Elastic IP again
-  file: agent/evernat/resources/eip/mover.py
-  old: "if self._now() - self._held_at > ROUTE_SECONDS:"
+  file: agent/evernat/resources/eip/route_mover.py
+  old: "if self._now() - held_at > ROUTE_SECONDS:"
   new: "if False:"
   test: tests/unit/agent/resources/eip/test_mover.py::test_a_node_that_was_paused_after_the_association_writes_no_route
 
 - mutant: a failover takes a NAT64 route that belongs to another NAT
-  file: agent/evernat/resources/eip/client.py
-  old: 'if each.findtext("{*}networkInterfaceId") in interface_ids'
-  new: "if True"
+  file: agent/evernat/resources/eip/routes.py
+  old: " and targets[route].interface_id in interface_ids"
+  new: ""
   test: tests/unit/agent/resources/eip/test_dry_run.py::test_only_the_clusters_routes_are_tried
 
 - mutant: a NAT64 fault stops IPv4 NAT
@@ -246,7 +246,7 @@
 
 - mutant: a node that has just taken over gives up the service because of a stale EC2 read
   file: agent/evernat/watcher/partition/eip_witness.py
-  old: "if not client.keep(self._interface_id, private_ip):"
+  old: "if not self._confirmation.is_here(client, seen):"
   new: "if location == WITH_PEER:"
   test: tests/unit/scenarios/test_failover_with_stale_reads.py::test_only_what_ec2_refuses_is_lost
 
@@ -258,8 +258,8 @@
 
 - mutant: a failed switchover leaves the service address on the target node too
   file: agent/evernat/resources/eip/migrate.py
-  old: "            netconfig.tear_down(config)\n            rollback.publish_reason("
-  new: "            rollback.publish_reason("
+  old: "            netconfig.tear_down(config)\n            attributes.publish("
+  new: "            attributes.publish("
   test: tests/unit/agent/resources/eip/test_migrate.py::test_a_planned_move_that_fails_leaves_nothing_on_the_new_host
 
 - mutant: after a switchover, the old node fetches connections instead of sending them

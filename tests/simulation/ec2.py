@@ -12,6 +12,8 @@ from .scheduler import SimpleQueue
 
 CLUSTER = "cluster"
 FOREIGN = "foreign"  # an ENI outside the cluster
+DELETED = "deleted"  # the target of a blackhole route
+IN_GAP = "in the gap"
 DEFAULT_ROUTE, NAT64_PREFIX = "0.0.0.0/0", "64:ff9b::/96"
 ERROR_CODES = {"throttled": "RequestLimitExceeded", "unavailable": "Unavailable", "refused": "UnauthorizedOperation"}
 # What can happen to a call. With "no ...", the caller waits until it gives up.
@@ -28,35 +30,69 @@ class Service:
     def __init__(self, world, name, tables):
         self.world, self.name, self.members = world, name, []
         self.tables = [f"{name}/{number}" for number in range(tables)]
-        self.state = {"eni": name, "association": f"{name}/0", "tags": {}, "routes": dict.fromkeys(self.tables, name)}
+        self.state = {
+            "eni": name,
+            "association": f"eipassoc-{name}/0",
+            "tags": {},
+            "routes": dict.fromkeys(self.tables, name),
+        }
         targets = zip(self.tables, itertools.cycle(world.scenario.nat64))
         self.state["nat64"] = {table: name if target == CLUSTER else target for table, target in targets if target}
         self.history = [(-1e6, self.state)]
+        self.moved_at = -1e6  # the last change of the association or a route
+        self._targets = None, None
         self.holder = name  # the node that the CIB records
 
     @property
     def owner(self):
-        return next((each for each in self.members if each.node.name == self.state["eni"]), None)
+        return self.member(self.state["eni"])
 
     @property
     def targets(self):
-        """The targets of all routes that must follow the Elastic IP. A node without NAT64 moves only default routes."""
-        has_nat64 = all(member.node.has_nat64 for member in self.members)
-        return {*self.state["routes"].values(), *({*self.state["nat64"].values()} - {FOREIGN} if has_nat64 else ())}
+        return self.targets_in(self.state)
+
+    def member(self, eni):
+        return next((each for each in self.members if each.node.name == eni), None)
+
+    def targets_in(self, state):
+        """Return the targets of the routes that must follow the Elastic IP. Without NAT64, only default routes do."""
+        if self._targets[0] is not state:
+            nat64 = state["nat64"].values() if all(member.node.has_nat64 for member in self.members) else ()
+            self._targets = state, {*state["routes"].values(), *nat64} - {FOREIGN}
+        return self._targets[1]
+
+    def state_before(self, seconds):
+        then = self.world.clock.now - seconds
+        return next(state for at, state in reversed(self.history) if at <= then)
+
+    def states_since(self, then):
+        for at, state in reversed(self.history):
+            yield state
+            if at <= then:
+                return
+
+    def carrier(self, flow):
+        """Return the ENI at which a flow has the Elastic IP, or IN_GAP. Flow 0 moves first, and flow 1 last."""
+        profile = self.world.profile
+        delay = self.world.scenario.propagation + flow * profile.flow_spread_seconds
+        if self.world.clock.now - self.moved_at >= delay + profile.move_gap_seconds:
+            return self.state["eni"]
+        eni = self.state_before(delay)["eni"]
+        return eni if not eni or eni == self.state_before(delay + profile.move_gap_seconds)["eni"] else IN_GAP
 
     def change(self, **changes):
         self.state = {**self.state, **changes}
+        self.moved_at = self.moved_at if "tags" in changes else self.world.clock.now
         self.history.append((self.world.clock.now, self.state))
 
     def associate(self, eni):
-        self.change(eni=eni, association=eni and f"{self.name}/{len(self.history)}")
+        self.change(eni=eni, association=eni and f"eipassoc-{self.name}/{len(self.history)}")
 
     def route(self, table, eni, kind="routes"):
         self.change(**{kind: {**self.state[kind], table: eni}})
 
     def read(self):
-        then = self.world.clock.now - self.world.dice.uniform(*self.world.scenario.stale)
-        return next(state for at, state in reversed(self.history) if at <= then)
+        return self.state_before(self.world.dice.uniform(*self.world.scenario.stale))
 
 
 class Connection:
@@ -70,13 +106,18 @@ class Connection:
     def retire(self):
         """Do nothing: in the worst case, a canceled request has already been sent."""
 
+    def dry_run(self, parameters, timeout):
+        self.ask({**parameters, "DryRun": "true"}, timeout)
+
     def ask(self, parameters, timeout):
         world, responses = self.world, SimpleQueue()
         error = self.node.library["_evernat_core.api"].ApiError
         failure, latency = self.node.fate_of(parameters)
         latency *= world.dice.uniform(0.98, 1.02)
         sent_at, on_the_way = world.clock.now, latency * world.scenario.effect_at
-        world.calls.append((sent_at, self.node.name, parameters["Action"]))
+        action = f"{parameters['Action']} (dry run)" if "DryRun" in parameters else parameters["Action"]
+        world.calls.append((sent_at, self.node.name, action))
+        world.rules.check_request(self.node, action)
 
         def serve():
             try:
@@ -85,7 +126,7 @@ class Connection:
                 response = None if failure == "request lost" else self._execute(parameters, sent_at)
             except Rejected as rejection:
                 response = error(*rejection.args)
-            world.trigger(parameters["Action"])
+            world.trigger(action)
             world.clock.sleep(latency - on_the_way)
             if failure != "no response":
                 responses.put(error("ConnectionError") if failure.endswith("lost") else response)
@@ -101,13 +142,17 @@ class Connection:
         return fromstring(f"<response>{response}</response>")
 
     def _execute(self, parameters, sent_at):
-        action, name = parameters["Action"], self.node.name
+        action, name = parameters["Action"], parameters.get("NetworkInterfaceId")
         keys = ("AllocationId", "AssociationId", "ResourceId.1", "RouteTableId", "Filter.1.Value.1")
         resource = next(parameters[key] for key in keys if key in parameters)
         if parameters.get("Filter.1.Name") == "network-interface-id":
             return ""  # no other Elastic IP is ever associated with the same private address
-        service = self.world.services[resource.partition("/")[0]]
-        before = service.state
+        service = self.world.services[resource.removeprefix("eipassoc-").partition("/")[0]]
+        before, profile = service.state, self.world.profile
+        if action.endswith("Route") and resource not in before["routes"]:
+            raise Rejected("InvalidRouteTableID.NotFound")
+        if "DryRun" in parameters:
+            return ""
         if action == "DescribeAddresses":
             return _address_xml(service.name, service.read())
         if action == "DescribeRouteTables":
@@ -115,27 +160,31 @@ class Connection:
         if action == "CreateTags":
             service.change(tags={**before["tags"], parameters["Tag.1.Key"]: parameters["Tag.1.Value"]})
         elif action.endswith("Route"):
-            self._put_route(service, resource, parameters)
+            self._put_route(service, resource, parameters, sent_at)
         elif action == "DisassociateAddress":
             if resource != before["association"]:
+                if profile.ignores_stale_disassociation:
+                    return ""
                 raise Rejected("InvalidAssociationID.NotFound")
             self.world.rules.check_takeover(service.owner, self.node, sent_at)
             service.associate("")
-        elif before["eni"] != name:
-            if before["eni"] and parameters["AllowReassociation"] == "false":
-                raise Rejected("Resource.AlreadyAssociated")
-            service.associate(name)
+        else:
+            is_in_use = before["eni"] and (before["eni"] != name or profile.refuses_repeated_association)
+            if is_in_use and parameters["AllowReassociation"] == "false":
+                raise Rejected("Resource.AlreadyAssociated", f"associated with associate-id {before['association']}")
+            if before["eni"] != name:
+                service.associate(name)
         if service.state != before:
-            self.node.members[service.name].trace(action, subject(parameters))
+            recipient = () if name in (None, self.node.name) else ("for", name)
+            self.node.members[service.name].trace(action, subject(parameters), *recipient)
         return _xml(associationId=service.state["association"])
 
-    def _put_route(self, service, table, parameters):
+    def _put_route(self, service, table, parameters, sent_at):
         kind = "nat64" if subject(parameters) == NAT64_PREFIX else "routes"
         if parameters["Action"] == "ReplaceRoute" and table not in service.state[kind]:
             raise Rejected("InvalidParameterValue", "There is no route defined for this destination")
-        if kind == "nat64":
-            self.world.rules.check_nat64_write(service.state[kind].get(table))
-        service.route(table, self.node.name, kind)
+        self.world.rules.check_route_write(service, kind, table, parameters["NetworkInterfaceId"], self.node, sent_at)
+        service.route(table, parameters["NetworkInterfaceId"], kind)
 
 
 def subject(parameters):
@@ -163,7 +212,9 @@ def _address_xml(name, state):
 
 def _tables_xml(state):
     def routes(table):
-        yield _xml(item=_xml(destinationCidrBlock=DEFAULT_ROUTE, networkInterfaceId=state["routes"][table]))
+        eni = state["routes"][table]
+        status = "blackhole" if eni == DELETED else "active"
+        yield _xml(item=_xml(destinationCidrBlock=DEFAULT_ROUTE, networkInterfaceId=eni, state=status))
         if table in state["nat64"]:
             yield _xml(item=_xml(destinationIpv6CidrBlock=NAT64_PREFIX, networkInterfaceId=state["nat64"][table]))
 

@@ -6,34 +6,40 @@ from __future__ import annotations
 
 from types import SimpleNamespace as Model
 
+from .checks import DriftCheck, build_path_checks
 from .ec2 import subject
 from .sandbox import CURRENT, load, nothing
 from .scheduler import Process
 
 ACTION_SECONDS = 177.0  # the default timeout of a start, less the agent's margin
-DRIFT_CHECK_SECONDS = 66.0
 
 
 class Node:
     """An instance. Its name also serves as its instance ID, ENI ID and primary address.
 
     impaired_until: the end of the last fault that kept it from running, or from using EC2 as well as its peers can.
+    path_fails_until: until then, its ENI for the clients has no internet access.
+    blind_until: the end of the last fault that affected its reads of the routes.
     """
 
     def __init__(self, world, name, version):
         self.world, self.name, self.library = world, name, load(version)
-        self.has_nat64 = bool(world.scenario.nat64) and version == CURRENT
-        self.disk = {}
+        self.is_current = version == CURRENT
+        self.has_nat64 = bool(world.scenario.nat64) and self.is_current
+        self.members, self.files, self.processes = {}, {}, []
         if self.has_nat64:
-            self.disk[self.library["evernat.state.nat64"].INTERFACES_FILE] = " ".join(world.scenario.nodes)
-        self.members, self.files, self.processes = {}, dict(self.disk), []
+            self.files[self.library["evernat.state.nat64"].INTERFACES_FILE] = " ".join(world.scenario.nodes)
         self.is_on = self.runs_corosync = True
-        self.paused_until = self.impaired_until = -1e6
+        self.paused_until = self.impaired_until = self.path_fails_until = self.blind_until = -1e6
         self.api_faults = []  # (end, Fault)
 
     @property
     def is_running(self):
         return self.is_on and self.world.clock.now >= self.paused_until
+
+    @property
+    def has_path(self):
+        return self.world.clock.now >= self.path_fails_until
 
     def spawn(self, run, delay=0.0):
         self.processes.append(Process(self))
@@ -42,7 +48,8 @@ class Node:
 
     def power_off(self):
         self.is_on = self.runs_corosync = False
-        self.files, self.paused_until = dict(self.disk), -1e6
+        self.files = {path: text for path, text in self.files.items() if not path.startswith("/run/")}
+        self.paused_until = -1e6
         for process in self.processes:
             process.is_alive = False
         for member in self.members.values():
@@ -64,6 +71,8 @@ class Node:
     def fate_of(self, parameters):
         """Return how a call fails (or ""), and its latency."""
         failure, latency = "", self.world.scenario.latency
+        if not parameters["Action"].startswith("Describe"):
+            latency += self.world.profile.write_seconds
         for end, fault in list(self.api_faults):
             if end > self.world.clock.now and fault.action in ("", parameters["Action"], subject(parameters)):
                 latency = max(latency, fault.latency)
@@ -90,6 +99,7 @@ class Member:
         self.active_since = -1e6
         self.is_barred, self.state, self.failed_starts = True, "stopped", 0
         self.action = self.watcher = self.lock_owner = None
+        self.attributes = {}  # the node attributes that the scheduler does not use
 
     def trace(self, *words):
         self.world.trace(self.node.name if len(self.world.services) == 1 else self.private_ip, *words)
@@ -102,17 +112,27 @@ class Member:
     def is_locked(self):
         return self.lock_owner is not None and self.lock_owner.is_alive
 
+    def carries_traffic(self):
+        """Return whether a new connection from this node's NAT address gets a reply."""
+        return self.node.has_path and self.service.carrier(self.world.flow_dice.random()) == self.node.name
+
     def peer_answers(self):
         return self.peer.is_active and self.world.is_linked(self.node, self.peer.node, "probes")
 
     def run_action(self, action):
         """Run an action of the resource agent in the current process. Return whether it succeeded."""
-        library = self.node.library
+        library, was_active, began = self.node.library, self.is_active, self.world.clock.now
+        for name in ("refusal", "remark") if action == "migrate_from" else ():  # as `evernat move` does
+            self.attributes.pop(name, None)
         try:
             getattr(library["evernat.resources.eip.agent"], action)(self._call("evernat.resources.eip", action))
         except library["evernat.pacemaker.ocf"].Failure as failure:
             self.trace(action, "failed:", failure)
+            if self.attributes.pop("outage", None):
+                self.world.rules.record_path_failure(self)
             return False
+        if action == "migrate_from" and not was_active:
+            self.world.rules.check_switchover(self, began)
         return True
 
     def start_watcher(self, delay):
@@ -125,6 +145,7 @@ class Member:
             **dict.fromkeys(each.name for each in settings.parameters()),
             **dict.fromkeys(("allocation_id", "elastic_ip"), self.service.name),
             "region": "region",
+            "attribute": f"barred-{self.service.name}",
             "interface_id": name,
             "private_ip": self.private_ip,
             "peer_ip": self.peer.private_ip,
@@ -134,7 +155,10 @@ class Member:
             "check_interval": 300,
             **dict(self.world.scenario.parameters),
         }
-        environ = {"OCF_RESOURCE_INSTANCE": f"eip-{self.service.name}", "OCF_RESKEY_CRM_meta_migrate_source": peer}
+        environ = {
+            "OCF_RESOURCE_INSTANCE": f"eip-{self.service.name}",
+            **{f"OCF_RESKEY_CRM_meta_migrate_{end}": peer for end in ("source", "target")},
+        }
         deadline = library["evernat.util.deadline"].Deadline(ACTION_SECONDS)
         return library["evernat.pacemaker.ocf"].Call(action, environ, settings(values), deadline, self._log)
 
@@ -142,14 +166,14 @@ class Member:
     def _log(_level, action="", reason="", **_fields):
         """Fail on a programming error, which the watcher would only log."""
         assert action not in ("claim", "reconcile") or not reason or reason.startswith("ApiError"), reason
+        assert action != "path" or "Error" not in reason, reason
 
     def _watch(self):
         library = self.node.library
         decision = library["evernat.watcher.decision"]
         thresholds = decision.ProbeThresholds(3, 12)
-        _follower, claims, _mirror = library["evernat.watcher.modes.eip"].build_components(
-            self._call("evernat.watcher", "start")
-        )
+        call = self._call("evernat.watcher", "start")
+        _follower, claims, _mirror = library["evernat.watcher.modes.eip"].build_components(call)
         watcher = library["evernat.watcher.loop"].Watcher(
             Model(is_here=lambda: self.is_active, ask=self._probe),
             0.1,
@@ -161,7 +185,8 @@ class Member:
             self.is_locked,
             claims=claims,
             holder=library["evernat.watcher.last_holder"].HolderRecorder(self._record_holder, nothing),
-            check=DriftCheck(self),
+            check=DriftCheck(self, call.settings),
+            **(build_path_checks(self, self._log) if self.node.is_current else {}),
         )
         while True:
             watcher.round(self.world.clock.now + 0.1)
@@ -176,27 +201,10 @@ class Member:
         if bool(verdict.value) != self.is_barred:
             self.is_barred = bool(verdict.value)
             self.trace("barred:" if self.is_barred else "free:", verdict.why)
+            if getattr(verdict, "code", "") == "no-internet":
+                self.world.rules.record_path_failure(self)
 
     def _record_holder(self, replaces):
         if replaces:
             self.service.holder = self.node.name
         return ""
-
-
-class DriftCheck:
-    """The active node's periodic comparison of AWS with the expected state."""
-
-    def __init__(self, member):
-        self._member, self._found, self._due = member, set(), DRIFT_CHECK_SECONDS
-        self.finds = self._found.__contains__
-
-    def tick(self, here):
-        member = self._member
-        if here and member.world.clock.now < self._due:
-            return
-        self._due = member.world.clock.now + DRIFT_CHECK_SECONDS
-        self._found.clear()
-        if here and member.service.owner is not member:
-            self._found.add("elastic_ip")
-        if here and member.service.targets - {member.node.name}:
-            self._found.add("route")

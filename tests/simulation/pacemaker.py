@@ -27,6 +27,14 @@ class Pacemaker:
         self._partition = self._connected()  # the members of each node's partition
         self._agreed_at = 0.0
         self._joins = Counter()  # by observing node and joining name
+        self.maintained_since = self.maintained_until = -1e6
+
+    @property
+    def is_in_maintenance(self):
+        return self.world.clock.now < self.maintained_until
+
+    def are_joined(self, one, other):
+        return other.name in self._partition[one]
 
     def run(self):
         clock = self.world.clock
@@ -52,7 +60,12 @@ class Pacemaker:
             target = source.peer
             is_idle = source.action is None and target.action is None and not target.failed_starts
             is_joined = target.node.name in self._partition[source.node]
-            if (source.state, target.state) == ("started", "stopped") and is_idle and is_joined:
+            if (
+                (source.state, target.state) == ("started", "stopped")
+                and is_idle
+                and is_joined
+                and not self.is_in_maintenance
+            ):
                 target.is_wanted = True
 
     def kill(self, member):
@@ -80,8 +93,13 @@ class Pacemaker:
                 source.state = "started" if source.is_active else "stopped"
         elif argv[2].startswith("wanted-"):
             node.members[argv[2].removeprefix("wanted-")].is_wanted = False
-        else:
-            assert argv[0] == "attrd_updater", argv  # the scheduler needs no other attribute from the agent
+        elif not argv[2].startswith("fail-count-"):
+            assert argv[0] == "attrd_updater", argv
+            name, _dash, service = argv[2].rpartition("-")
+            attributes = (node.members[service].peer if "--node" in argv else node.members[service]).attributes
+            if "--update" in argv:
+                attributes[name] = argv[-1]
+            lines = [f'name="{name}" value="{attributes.get(name, "")}"']
         return Model(returncode=0, stdout="\n".join(lines))
 
     def _connected(self):
@@ -96,7 +114,7 @@ class Pacemaker:
     def _schedule(self, partition):
         for service in self.world.services.values():
             members = [each for each in service.members if each.node.name in partition]
-            if not any(each.action for each in members):
+            if not (self.is_in_maintenance or any(each.action for each in members)):
                 self._place(members)
 
     def _place(self, members):

@@ -4,73 +4,156 @@
 
 from __future__ import annotations
 
-from .ec2 import FOREIGN
+from greenlet import getcurrent
 
-RECOVERY_SECONDS = 30.0
+from .ec2 import DELETED, FOREIGN, IN_GAP
+
+RECOVERY_SECONDS, STABLE_SECONDS = 30.0, 10.0  # until NAT must be back, and how long the run continues after that
+LASTING_RECOVERY_SECONDS, LASTING_STABLE_SECONDS = 60.0, 30.0  # the same with a gray failure or a lasting EC2 fault
 # A node counts as healthy once it has been active and unimpaired for this long, plus the time that its lease needs
 # to reach the peer: EC2's staleness and CALLS_IN_FLIGHT calls.
 HEALTHY_SECONDS, CALLS_IN_FLIGHT = 5.0, 4
+# Routes have no conditional write, so a write may be sent this long after the state that it assumes has ended, plus
+# EC2's staleness and the calls in flight.
+OWNERSHIP_SECONDS, OPERATOR_SECONDS = 5.0, 8.0
+HARMLESS_KINDS = ("api", "switchover", "dead servers", "operator moves route", "operator deletes table")
+MOVES = ("AssociateAddress", "DisassociateAddress", "ReplaceRoute", "CreateRoute")
 
 NO_NAT_UNASSOCIATED = "no NAT: the Elastic IP is unassociated"
 NO_NAT_ROUTE = "no NAT: a route leads to an unreachable node"
 NO_NAT_INACTIVE = "no NAT: the node with the Elastic IP is not active"
+NO_NAT_PATH = "no NAT: the active node has no internet access"
+NO_NAT_GAP = "no NAT: AWS is moving the Elastic IP"
 NOT_CONVERGED = "both nodes are active, or a route leads to the standby"
 TAKEN_FROM_HEALTHY = "the Elastic IP was taken from a healthy node"
-NAT64_ROUTE_TAKEN = "a node created a NAT64 route, or took one that was not the cluster's"
+ROUTE_TAKEN = "a node took a route from a live target outside the cluster, or created a NAT64 route"
+ROUTE_WITHOUT_ADDRESS = "a route was pointed at a node without the Elastic IP"
 NEEDLESS_DOWNTIME = "EC2 errors or a switchover interrupted a working NAT"
+FALSE_SUCCESS = "a switchover succeeded although the traffic or a route had not arrived"
+BLIND_FAILBACK = "a node requested failback, but has not carried traffic since its path failed"
+NEEDLESS_RELEASE = "a node with a working path, or with no better peer, gave up the clients"
+WRITE_IN_MAINTENANCE = "a watcher changed an address or a route in maintenance mode"
+POLLING_BY_WRITE = "AssociateAddress is repeated although the clients have NAT"
 
 
 class Rules:
     """The observer of a run. `violation` is the first broken rule, and `downtime` the seconds without NAT."""
 
     def __init__(self, world):
-        self.world = world
+        self.world, scenario = world, world.scenario
         self.violation = ""
         self.downtime = dict.fromkeys(world.services, 0.0)
         self._outages = dict.fromkeys(world.services, "")
-        self._must_keep_nat = all(fault.kind in ("api", "switchover") for fault in world.scenario.faults)
+        self._must_keep_nat = all(fault.kind in HARMLESS_KINDS for fault in scenario.faults)
+        self._failed_paths, self._late_associations = set(), 0
+        self._recovery, self._stable = RECOVERY_SECONDS, STABLE_SECONDS
+        if scenario.has_lasting_fault:
+            self._recovery, self._stable = LASTING_RECOVERY_SECONDS + scenario.stale[1], LASTING_STABLE_SECONDS
+        profile = world.profile  # AWS's own delays, with the four writes of a failover
+        self._recovery += 4 * profile.write_seconds + profile.flow_spread_seconds + profile.move_gap_seconds
+        self._recovery += scenario.propagation
+
+    @property
+    def is_late(self):
+        return self.world.clock.now > self.world.faults_end + self._recovery
+
+    @property
+    def ends_at(self):
+        return self.world.faults_end + self._recovery + self._stable
 
     def observe(self, seconds):
         """Check the current state, which counts for `seconds`."""
-        world = self.world
-        is_late = world.clock.now > world.faults_end + RECOVERY_SECONDS
-        for name, service in world.services.items():
+        for name, service in self.world.services.items():
             outage = self._outage(service)
             if bool(outage) != bool(self._outages[name]):
-                world.trace("clients of", name, "have", outage or "NAT again")
+                self.world.trace("clients of", name, "have", outage or "NAT again")
             self._outages[name] = outage
             if outage:
                 self.downtime[name] += seconds
-                if is_late or self._must_keep_nat:
-                    self._report(outage if is_late else NEEDLESS_DOWNTIME)
+                if self.is_late and any(each.node.is_on and each.node.has_path for each in service.members):
+                    self._report(outage)
+                elif self._must_keep_nat and outage != NO_NAT_GAP:
+                    self._report(NEEDLESS_DOWNTIME)
+            elif self._failed_paths:
+                self._failed_paths.discard(service.member(service.carrier(0)))
 
     def check_end(self):
+        can_route = not self.world.scenario.fails_for_good("ReplaceRoute")
         for service in self.world.services.values():
             owner = service.owner
-            if owner is None or owner.peer.is_active or service.targets != {owner.node.name}:
+            if owner is None or owner.peer.is_active or (can_route and service.targets - {owner.node.name}):
                 self._report(NOT_CONVERGED)
+
+    def check_request(self, node, action):
+        """Check a call that the current process is sending."""
+        if action not in MOVES:
+            return
+        pacemaker, now = self.world.pacemaker, self.world.clock.now
+        is_watcher = any(getcurrent().process is each.watcher for each in node.members.values())
+        noticed_at = max(pacemaker.maintained_since, node.paused_until) + self._in_flight(node)
+        if is_watcher and pacemaker.is_in_maintenance and now > noticed_at:
+            self._report(WRITE_IN_MAINTENANCE)
+        if action == "AssociateAddress" and self.is_late and not any(self._outages.values()):
+            self._late_associations += 1
+            if self._late_associations > len(self.world.services):
+                self._report(POLLING_BY_WRITE)
 
     def check_takeover(self, owner, taker, sent_at):
         """Check a DisassociateAddress call that `taker` sent at `sent_at`."""
-        scenario = self.world.scenario
-        latency = max([scenario.latency, *(fault.latency for _end, fault in taker.api_faults)])
-        grace = HEALTHY_SECONDS + scenario.stale[1] + CALLS_IN_FLIGHT * latency
+        grace = HEALTHY_SECONDS + self._in_flight(taker)
         if owner.is_active and sent_at > max(owner.active_since, owner.node.impaired_until) + grace:
             self._report(TAKEN_FROM_HEALTHY)
 
-    def check_nat64_write(self, previous_target):
-        if previous_target in (None, FOREIGN):
-            self._report(NAT64_ROUTE_TAKEN)
+    def check_route_write(self, service, kind, table, eni, writer, sent_at):
+        decided_at = sent_at - self._in_flight(writer)
+        if all(state["eni"] != eni for state in service.states_since(decided_at - OWNERSHIP_SECONDS)):
+            self._report(ROUTE_WITHOUT_ADDRESS)
+        read_at = decided_at - OPERATOR_SECONDS
+        if writer.blind_until > read_at:  # the last known state may be of any age
+            read_at = 0.0
+        if all(state[kind].get(table, FOREIGN) == FOREIGN for state in service.states_since(read_at)):
+            self._report(ROUTE_TAKEN)
+
+    def check_switchover(self, target, began):
+        """Check a switchover that has just ended. It has succeeded unless the target has published a reservation."""
+        if "refusal" in target.attributes or target.node.paused_until > began:
+            return
+        states, name = [*target.service.states_since(began)], target.node.name
+        had_routes = any(target.service.targets_in(state) <= {name} for state in states)
+        had_path = target.node.has_path or self.world.path_failed_at > began
+        if not had_routes or not (had_path or "verified" in target.attributes.get("remark", "")):
+            self._report(FALSE_SUCCESS)
+
+    def record_path_failure(self, member):
+        """Record that a node gives up the clients because their traffic fails there."""
+        self._failed_paths.add(member)
+        if member.node.path_fails_until < 0 or self.world.clock.now < self.world.internet_down_until:
+            self._report(NEEDLESS_RELEASE)
+
+    def check_failback(self, member):
+        if member in self._failed_paths:
+            self._report(BLIND_FAILBACK)
+
+    def _in_flight(self, node):
+        scenario = self.world.scenario
+        usual = scenario.latency + self.world.profile.write_seconds
+        return scenario.stale[1] + CALLS_IN_FLIGHT * max([usual, *(fault.latency for _end, fault in node.api_faults)])
 
     def _outage(self, service):
-        """Return why the clients have no NAT, or "". A standby passes their packets on through the tunnel."""
-        owner = service.owner
-        if owner is None:
-            return NO_NAT_UNASSOCIATED
-        if not (owner.is_active and owner.node.is_running):
-            return NO_NAT_INACTIVE
-        is_direct = service.targets <= {owner.node.name}
-        return "" if is_direct or self.world.is_linked(owner.node, owner.peer.node) else NO_NAT_ROUTE
+        """Return why some clients have no NAT, or "". A standby passes their packets on through the tunnel."""
+        targets = service.targets_in(service.state_before(self.world.scenario.propagation))
+        carriers = {service.carrier(flow) for flow in ((0, 0.5, 1) if self.world.profile.flow_spread_seconds else (0,))}
+        for owner in map(service.member, sorted(carriers - {IN_GAP}) if targets else ()):
+            if owner is None:
+                return NO_NAT_UNASSOCIATED
+            if not (owner.is_active and owner.node.is_running):
+                return NO_NAT_INACTIVE
+            if not owner.node.has_path:
+                return NO_NAT_PATH
+            is_direct = targets == {owner.node.name}
+            if not is_direct and (DELETED in targets or not self.world.is_linked(owner.node, owner.peer.node)):
+                return NO_NAT_ROUTE
+        return NO_NAT_GAP if targets and IN_GAP in carriers else ""
 
     def _report(self, violation):
         if not self.violation:

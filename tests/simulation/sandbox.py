@@ -68,9 +68,9 @@ class Link:
         return self.member.is_active
 
 
-def connect_from(_server, timeout, source):
+def connect_from(server, timeout, source):
     member = Link(None, source[0]).member
-    if member.service.owner is not member:
+    if not member.carries_traffic() or (server[0].startswith("ec2.") and not node().reaches_ec2()):
         scheduler.sleep(timeout)
         raise TimeoutError
     return contextlib.nullcontext(Model(getpeername=lambda: ("192.0.2.1", 443)))
@@ -90,17 +90,23 @@ MODELS = {
     "random": Model(Random=lambda: node().world.dice),
     "subprocess": Model(),
     "socket": Model(create_connection=connect_from, inet_aton=socket.inet_aton),
-    "os": Model(path=Model(exists=lambda path: path in node().files), unlink=lambda path: node().files.pop(path, "")),
+    "os": Model(
+        path=Model(exists=lambda path: path in node().files, isdir=lambda _path: True),
+        unlink=lambda path: node().files.pop(path, ""),
+        stat=File,  # only asked for files that do not exist
+    ),
     "evernat.aws.imds": Model(Metadata=nothing, find_instance_id=lambda _metadata, _timeout: node().name),
     "evernat.aws.own_interface": Model(why_unfit=lambda *_arguments, **_options: ""),
+    "evernat.aws.resolver": Model(connect=lambda name, port, timeout, ip: connect_from((name, port), timeout, (ip, 0))),
     "evernat.aws.session": Model(ec2_client=lambda *_arguments, **_options: Connection(node())),
-    "evernat.egress.condition": Model(),
-    "evernat.kernel.data_path": Model(DataPath=None),
+    "evernat.egress.condition": Model(is_stalled=nothing),
+    "evernat.kernel.data_path": Model(DataPath=lambda *_arguments: Model(query=nothing)),
     "evernat.kernel.icmp": Model(),
-    "evernat.kernel.netlink": Model(Netlink=None),
+    "evernat.kernel.netlink": Model(Netlink=lambda: contextlib.nullcontext(Model(links=nothing))),
     "evernat.kernel.netconfig": Model(
         HostError=type("HostError", (Exception,), {}),
         LinkConfig=None,
+        find_link=lambda _mac, _links: True,
         PermanentLinkConfig=type("Config", (Link,), {"mac": "", "ip": ""}),
         Netlink=contextlib.nullcontext,
         read_view=lambda _config: Model(link=True),
@@ -111,6 +117,8 @@ MODELS = {
         configure=lambda config: config.member.set_active(True),
         tear_down=lambda config: config.member.set_active(False),
     ),
+    "evernat.kernel.syn_probe": Model(client_address=nothing, NOT_FORWARDED="", UNTRANSLATED="", REPLY_DROPPED=""),
+    "evernat.pacemaker.maintenance": Model(is_on=lambda _resource: node().world.pacemaker.is_in_maintenance),
     "evernat.replication.commit": Model(Commit=nothing),
     "evernat.replication.conntrackd": Model(ReplicaError=type("Error", (Exception,), {}), run_in_background=None),
     "evernat.replication.follower": Model(MultiServiceFollower=nothing),
@@ -119,6 +127,7 @@ MODELS = {
     "evernat.resources.guard": Model(answers=ping_peer),
     "evernat.resources.monitor": Model(monitor=None, reload_agent=None),
     "evernat.resources.repair": Model(),
+    "evernat.state.findings": Model(write=nothing, NOT_FORWARDING=""),
     "evernat.state.moves": Model(record=nothing),
     "evernat.util.lock": Model(Lock=lock, is_locked=lambda service_id: node().members[service_id].is_locked()),
     "evernat.util.process": Model(

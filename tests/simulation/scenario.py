@@ -7,10 +7,11 @@ from __future__ import annotations
 import random
 from typing import NamedTuple
 
-from .ec2 import CLUSTER, FAILURES, FOREIGN, NAT64_PREFIX
+from .ec2 import CLUSTER, ERROR_CODES, FAILURES, FOREIGN, NAT64_PREFIX
 from .sandbox import CURRENT
 
 FOREVER = 1e6
+LAGGING_SECONDS = 10.0
 WRITES = ("CreateTags", "DisassociateAddress", "AssociateAddress", "ReplaceRoute")
 ACTIONS = (*WRITES, "DescribeAddresses", "DescribeRouteTables")
 OPENING_KINDS = ("crash", "reboot", "pause", "pause", "partition", "corosync partition", "switchover", "switchover")
@@ -18,7 +19,7 @@ KINDS = (*OPENING_KINDS, "kill agent", "kill agent", "kill watcher", "link cut",
 
 
 class Fault(NamedTuple):
-    """One fault. `kind` names a method of world.Injector, and `nodes` has one letter for each affected node.
+    """One fault. `kind` names a method of injector.Injector, and `nodes` has one letter for each affected node.
 
     after: the seconds since the previous fault began, or the next call of this EC2 action.
     failure, share, action, once, latency: for an API fault, what happens to which calls. `action` may also be a tag
@@ -49,6 +50,9 @@ class Scenario(NamedTuple):
     parameters: OCF parameters to override, as pairs.
     duration: the minimum length of the run, in seconds.
     nat64: the first target of each table's NAT64 route (CLUSTER, FOREIGN or ""), repeated as needed. Empty: no NAT64.
+    profile: how EC2 behaves where that is undocumented (lab/profiles.py).
+    propagation: the seconds until a changed association or route takes effect.
+    home_after: the waiting period of a failback, in seconds. The default is that of the role `cluster`.
     """
 
     faults: tuple[Fault, ...]
@@ -63,10 +67,112 @@ class Scenario(NamedTuple):
     parameters: tuple = ()
     duration: float = 0.0
     nat64: tuple[str, ...] = ()
+    profile: str = "default"
+    propagation: float = 0.0
+    home_after: float = 300.0
+
+    @property
+    def has_lasting_fault(self):
+        """Whether a node has to wait for a gray failure's diagnosis, or to do without a part of EC2."""
+        is_gray = any(fault.kind == "path failure" for fault in self.faults)
+        return is_gray or self.stale[1] >= LAGGING_SECONDS or any(map(self.fails_for_good, ACTIONS))
+
+    def fails_for_good(self, action):
+        return any(fault.action == action and fault.seconds >= FOREVER for fault in self.faults)
 
 
-def draw(seed, versions=(CURRENT,)):
-    """Return a seed's scenario. Half of the clusters have NAT64, and some of those a fault of its route."""
+def draw(seed, versions=(CURRENT,), profile="default"):
+    """Return a seed's scenario. A third of them have one of the incidents, which earlier releases cannot handle."""
+    scenario, dice = _draw_with_nat64(seed, versions), random.Random(f"incident {seed}")
+    scenario = scenario._replace(
+        profile=profile,
+        propagation=dice.choice([0, 0.5, 2]),
+        home_after=dice.choice([10, 300, 300, 300]),
+        tables=dice.choices([scenario.tables, 7, 30], [18, 1, 1])[0],
+    )
+    return dice.choice(INCIDENTS)(dice, scenario) if versions == (CURRENT,) and dice.random() < 1 / 3 else scenario
+
+
+def _before(scenario, *faults, kept=2):
+    """Return the scenario with these faults, followed by the first of its own."""
+    return scenario._replace(faults=(*faults, *scenario.faults[:kept]))
+
+
+def _lasting(dice, scenario, action):
+    return Fault("api", scenario.nodes, FOREVER, failure=dice.choice([*ERROR_CODES, "no request"]), action=action)
+
+
+def _lagging_reads(dice, scenario):
+    lag = dice.uniform(LAGGING_SECONDS, 25)
+    return _before(scenario)._replace(stale=(dice.choice([0, lag]), lag))
+
+
+def _failing_action(dice, scenario):
+    return _before(scenario, _lasting(dice, scenario, dice.choice(["CreateTags", "CreateTags", "DescribeRouteTables"])))
+
+
+def _unmovable_routes(dice, scenario):
+    """No failover could work, so there is only a switchover."""
+    after = dice.choice([0.0, "AssociateAddress", "ReplaceRoute (dry run)", "ReplaceRoute"])
+    return _before(
+        scenario, Fault("switchover"), _lasting(dice, scenario, "ReplaceRoute")._replace(after=after), kept=0
+    )
+
+
+def _late_route_read(dice, scenario):
+    """A pass of the reconciler is still waiting for the routes when the Elastic IP moves."""
+    hang = Fault("api", "a", dice.uniform(10, 28), failure="no request", action="DescribeRouteTables")
+    move = Fault("switchover", after=dice.uniform(2, 6))
+    return _before(scenario, hang, Fault("kill watcher"), move, kept=dice.randint(0, 1))
+
+
+def _interrupted_failover(dice, scenario):
+    """The standby fails between two writes, and the active node returns."""
+    second = Fault(dice.choice(["crash", "reboot"]), "b", dice.uniform(1, 30), dice.choice(WRITES[1:]))
+    return _before(scenario, Fault("pause", seconds=dice.uniform(4, 10)), second, kept=0)
+
+
+def _gray_failure(dice, scenario):
+    failure = Fault("path failure", dice.choice("aab"), dice.choice([FOREVER, dice.uniform(5, 60)]))
+    later = scenario.faults[0]._replace(after=dice.uniform(0, 50))
+    return _before(scenario, failure, later, kept=0)._replace(home_after=10)
+
+
+def _remote_failure(dice, scenario):
+    return _before(
+        scenario, Fault(dice.choice(["internet outage", "dead servers"]), seconds=dice.uniform(20, 70)), kept=1
+    )
+
+
+def _operators_change(dice, scenario):
+    change = Fault(dice.choice(["operator moves route", "operator moves route", "operator deletes table"]))
+    first, *rest = scenario.faults
+    return scenario._replace(
+        faults=(change, first._replace(after=dice.uniform(0, 25)), *rest), tables=max(2, scenario.tables)
+    )
+
+
+def _maintenance(dice, scenario):
+    loss = Fault(dice.choice(["crash", "partition", "kill watcher"]), dice.choice("ab"), 20)
+    change = Fault("operator borrows address", seconds=15, after=dice.uniform(0, 10))
+    return _before(scenario, Fault("maintenance", seconds=30), loss, change, kept=0)
+
+
+INCIDENTS = (
+    _lagging_reads,
+    _failing_action,
+    _unmovable_routes,
+    _late_route_read,
+    _interrupted_failover,
+    _gray_failure,
+    _remote_failure,
+    _operators_change,
+    _maintenance,
+)
+
+
+def _draw_with_nat64(seed, versions):
+    """Give half of the clusters NAT64, and some of those a fault of its route."""
     scenario, dice = draw_without_nat64(seed, versions), random.Random(f"nat64 {seed}")
     if dice.random() < 0.5:
         return scenario

@@ -9,6 +9,7 @@ import collections
 import statistics
 import sys
 
+from lab.profiles import PROFILES
 from lab.released import NoHistory
 
 from .sandbox import CURRENT, load
@@ -22,7 +23,7 @@ def shrink(world):
     """Return the simplest run that breaks the same rule."""
     scenario, faults = world.scenario, world.scenario.faults
     fewer = ({"faults": faults[:index] + faults[index + 1 :]} for index in range(len(faults)))
-    for change in (*fewer, {"services": "a"}, {"stale": (0, 0)}, {"tables": 1}, {"nat64": ()}):
+    for change in (*fewer, {"services": "a"}, {"stale": (0, 0)}, {"tables": 1}, {"nat64": ()}, {"home_after": 0}):
         simpler = scenario._replace(**change)
         if simpler != scenario and (other := World(simpler)).rules.violation == world.rules.violation:
             return shrink(other)
@@ -33,14 +34,15 @@ def describe(world):
     scenario = world.scenario
     return (
         f"seed {scenario.seed}: {world.rules.violation or 'passed'} (nodes {scenario.nodes} on"
-        f" {'/'.join(scenario.versions)}, {scenario.latency} s per call, reads up to {scenario.stale[1]} s old)\n"
+        f" {'/'.join(scenario.versions)}, {scenario.latency} s per call, reads up to {scenario.stale[1]:.0f} s old,"
+        f" {scenario.tables} tables, {scenario.propagation} s of propagation, profile {scenario.profile})\n"
         f"{world.format_trace()}\n"
     )
 
 
-def failures(seeds, versions=(CURRENT,)):
+def failures(seeds, versions=(CURRENT,), profile="default"):
     for seed in seeds:
-        world = World(draw(seed, versions))
+        world = World(draw(seed, versions, profile))
         if world.rules.violation:
             yield world
 
@@ -59,6 +61,7 @@ def main():
     parser.add_argument("--seed", type=int, help="print the full trace of this seed")
     parser.add_argument("--traces", type=int, default=5, help="the most traces to print (default: 5)")
     parser.add_argument("--code", nargs="+", default=[CURRENT], help=f"a commit or '{CURRENT}'; two mix the versions")
+    parser.add_argument("--profile", choices=PROFILES, default="default", help="how EC2 behaves where undocumented")
     parser.add_argument("--latency", action="store_true", help="measure a power cut with a slow API instead")
     options = parser.parse_args()
     versions = tuple(options.code)
@@ -73,11 +76,12 @@ def main():
             print(f"{latency:4} s per call: median {statistics.median(times):.1f} s, worst {max(times):.1f} s, n = 5")
         return 0
     if options.seed is not None:
-        world = World(draw(options.seed, versions))
+        world = World(draw(options.seed, versions, options.profile))
         print(describe(world))
         return bool(world.rules.violation)
     failed, count = collections.defaultdict(list), 0
-    for count, world in enumerate(failures(range(options.first, options.first + options.seeds), versions), 1):
+    seeds = range(options.first, options.first + options.seeds)
+    for count, world in enumerate(failures(seeds, versions, options.profile), 1):
         failed[world.rules.violation].append(world.scenario.seed)
         if count <= options.traces:
             print(describe(shrink(world)), flush=True)

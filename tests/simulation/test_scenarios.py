@@ -8,7 +8,7 @@ import pytest
 
 from lab.released import NoHistory
 
-from . import rules
+from . import checks, rules
 from .ec2 import FOREIGN
 from .sandbox import CURRENT, load
 from .scenario import FOREVER, Fault, Scenario
@@ -103,7 +103,8 @@ def test_a_lone_node_restarts_without_ec2():
     assert downtime(Fault("crash", "b"), outage, Fault("kill agent", after=30)) < 2.5
 
 
-def test_a_settled_cluster_makes_no_calls():
+def test_a_settled_cluster_makes_no_calls(monkeypatch):
+    monkeypatch.setattr(checks, "FIRST_DRY_RUN_SECONDS", FOREVER)  # apart from those of the drift check
     world = World(Scenario((Fault("pause", seconds=5),), duration=300))
     assert world.calls[-1][0] < 50
 

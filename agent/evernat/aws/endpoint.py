@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import socket
 
+FALLBACK_URL = "https://checkip.amazonaws.com"  # a public server to test with if the EC2 endpoint is unsuitable
 # Region prefix and DNS suffix of the AWS partitions that do not use amazonaws.com, as listed in botocore.
 DNS_SUFFIXES = (
     ("cn-", "amazonaws.com.cn"),

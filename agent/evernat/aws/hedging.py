@@ -116,8 +116,10 @@ class HedgedEc2:
     def dry_run(self, parameters: Mapping[str, str], timeout: float) -> None:
         """Call `Ec2.dry_run`, without hedging."""
         ec2 = self._borrow()
-        ec2.dry_run(parameters, timeout)
-        self._idle.append(ec2)
+        try:
+            ec2.dry_run(parameters, timeout)
+        finally:
+            self._idle.append(ec2)
 
     def _borrow(self) -> Ec2:
         try:

@@ -24,11 +24,12 @@ from evernat.cli import option_parser, status, usage
 from evernat.health import catalog, fixes, snapshot, troubles
 from evernat.kernel import netconfig
 from evernat.pacemaker import cluster, commands
-from evernat.pacemaker.names import BARRED, REFUSAL, WANTED
+from evernat.pacemaker.names import BARRED, OUTAGE, REFUSAL, REMARK, WANTED
 from evernat.replication import conntrackd
 from evernat.state import moves
 from evernat.util.deadline import Deadline
 from evernat.util.log import one_line
+from evernat.util.parsers import number
 from evernat.watcher.probes import Probes, pause
 
 if TYPE_CHECKING:
@@ -78,7 +79,9 @@ class Move:
     """One service's switchover from node `old` to node `new`, and its result.
 
     holder: the currently active node.
-    failed: why the start on the new node failed.
+    failed: why the switchover failed.
+    is_incomplete: the new node is active although the traffic or a route did not arrive, because the rollback failed.
+    remark: what the switchover left unchanged or could not verify.
     is_lost: the new node has left the cluster.
     without_nat: downtime in seconds; None if this node is neither of the two and cannot measure it.
     """
@@ -87,8 +90,8 @@ class Move:
         self.seen = seen
         self.old = self.holder = old
         self.new = new
-        self.failed = ""
-        self.is_lost = False
+        self.failed = self.remark = ""
+        self.is_lost = self.is_incomplete = False
         self.without_nat: float | None = 0.0
         self.phases: dict[str, float] = {}
 
@@ -99,6 +102,7 @@ class Move:
             "to": self.new,
             "holder": self.holder,
             "failed": self.failed,
+            "remark": self.remark,
             "without_nat": self.without_nat and round(self.without_nat, 1),
             "phases": self.phases,
         }
@@ -139,7 +143,7 @@ def main(arguments: Sequence[str]) -> int:
 def exit_code(planned: Sequence[Move], checks: bool) -> int:
     if not all(move.holder for move in planned):
         return NO_ACTIVE_NODE
-    return DONE if checks or all(move.holder == move.new for move in planned) else NOT_MOVED
+    return DONE if checks or all(move.holder == move.new and not move.is_incomplete for move in planned) else NOT_MOVED
 
 
 def _options(arguments: Sequence[str]) -> Options | None:
@@ -247,9 +251,14 @@ def _describe_result(move: Move) -> str:
     service, steps = move.seen.service, status.phases(move.phases)
     gap = f"Downtime was {move.without_nat or 0:.1f} s{f' ({steps})' if steps else ''}."
     if not move.without_nat:
-        gap = "" if move.without_nat is None else "There was no downtime."
+        # AWS may drop packets while an Elastic IP moves, which the nodes cannot measure.
+        no_gap = "A node was active throughout." if service.overlaps else "There was no downtime."
+        gap = "" if move.without_nat is None else no_gap
     if move.holder == move.new:
-        return f"T{service.what[1:]} moved from {move.old} to {move.new}. {gap}".rstrip()
+        moved = f"T{service.what[1:]} moved from {move.old} to {move.new}"
+        if move.is_incomplete:
+            return f"{moved}, but {move.failed}. The rollback failed. Keep {move.old} running, and run evernat status."
+        return f"{moved}{f', but {move.remark}' if move.remark else ''}. {gap}".rstrip()
     whom = service.whom
     now = f"{move.holder or 'No node'} is now active for {whom}. {gap}"
     if move.is_lost:
@@ -345,8 +354,8 @@ def _switch_over(move: Move, deadline: Deadline) -> None:
         is_there = pair.holder == new and not pair.is_shared and there.attributes.get(BARRED) != "1"
         return bool(move.failed) or is_there
 
-    if service.overlaps:
-        _refusal(service, new, "--delete")
+    for name in (REFUSAL, REMARK, OUTAGE) if service.overlaps else ():
+        _attribute(move, name, "--delete")
     clients = DowntimeMeter(move.seen.settings) if move.seen.settings else None
     if clients:
         clients.start()
@@ -357,7 +366,7 @@ def _switch_over(move: Move, deadline: Deadline) -> None:
         finally:
             request.end()
         if move.failed and service.overlaps:
-            move.failed = _refusal(service, new, "--query") or move.failed
+            move.failed = _attribute(move, REFUSAL) or move.failed
             # Clear the failure once Pacemaker has stopped the new node.
             _wait(service, lambda seen: not seen.is_shared, Deadline(ROLLBACK_TIMEOUT))
             commands.end(commands.begin(["crm_resource", "--refresh", "--resource", service.resource]), Deadline(30.0))
@@ -373,13 +382,25 @@ def _switch_over(move: Move, deadline: Deadline) -> None:
             clients.is_over = True
             clients.join()
         move.without_nat = clients.without_nat if clients else None
+    if service.overlaps:
+        _read_report(move)
     last = [each for each in moves.read() if each.get("at", 0) >= began]
     move.phases = last[-1].get("phases", {}) if last else {}
 
 
-def _refusal(service: Service, name: str, option: str) -> str:
-    """Query or delete the attribute in which a node explains a failed switchover. Return its value, or ""."""
-    command = ["attrd_updater", "--name", f"{REFUSAL}{service.suffix}", "--node", name, "--private", option]
+def _read_report(move: Move) -> None:
+    """Add what the new node has found out about the traffic and the routes."""
+    if move.holder != move.new:
+        if outage := number(_attribute(move, OUTAGE)):
+            move.without_nat = (move.without_nat or 0.0) + outage
+    elif not move.failed:
+        move.failed, move.remark = _attribute(move, REFUSAL), _attribute(move, REMARK)
+        move.is_incomplete = bool(move.failed)
+
+
+def _attribute(move: Move, name: str, option: str = "--query") -> str:
+    """Query or delete an attribute in which the new node reports on the switchover. Return its value, or ""."""
+    command = ["attrd_updater", "--name", f"{name}{move.seen.service.suffix}", "--node", move.new, "--private", option]
     output = commands.end(commands.begin(command), Deadline(commands.ATTRD_SECONDS))[1]
     return output.partition(' value="')[2].partition('"')[0]
 

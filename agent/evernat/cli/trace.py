@@ -19,14 +19,13 @@ from concurrent.futures import ThreadPoolExecutor, wait
 
 from _evernat_core.egress import WEB_PORTS
 from evernat.aws import resolver
-from evernat.aws.endpoint import address_of, ec2_endpoint, is_vpc_address
+from evernat.aws.endpoint import FALLBACK_URL, address_of, ec2_endpoint, is_vpc_address
 from evernat.egress import condition
 from evernat.health import egress, fixes, reports, snapshot, troubles
 from evernat.kernel import data_path, foreign_rules, netconfig, syn_probe, translator
 from evernat.kernel.syn_probe import ProbeUnavailable
 from evernat.state import cutover, findings, managed
 from evernat.util import parsers
-from evernat.watcher.checks.forwarding import FALLBACK_URL
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -278,10 +277,8 @@ def _client(settings: Settings) -> str:
     results = data_path.DataPath(settings.data_path, settings.service_id).answer("clients")
     if results is None:
         raise ProbeUnavailable(f"{settings.data_path} does not list the client networks")
-    for network, served_by in (line.split() for line in results if len(line.split()) == 2):
-        if served_by == settings.private_ip:
-            address, _unused, prefix = network.partition("/")
-            return address if prefix in ("", "31", "32") else netconfig.first_address((address, int(prefix)))
+    if client := syn_probe.client_address(results, settings.private_ip):
+        return client
     # The router lists the networks of all services. Only a service of the eip agent can have none.
     if settings.ip_elsewhere != settings.private_ip:
         raise NoClients

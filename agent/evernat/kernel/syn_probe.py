@@ -20,7 +20,7 @@ from ipaddress import ip_address
 from _evernat_core import transit
 from evernat.kernel import bpf
 from evernat.kernel.icmp import checksum
-from evernat.kernel.netconfig import find_link
+from evernat.kernel.netconfig import find_link, first_address
 from evernat.kernel.netlink import Netlink
 from evernat.util.process import run
 
@@ -80,6 +80,18 @@ def classify(seen: Iterable[Segment], client: str) -> str:
             is_private = each.source == client or transit.is_transit(ip_address(each.source).packed)
             stage = UNTRANSLATED if is_private else UNANSWERED
     return stage
+
+
+def client_address(networks: Iterable[str], private_ip: str) -> str:
+    """Return a client address that nothing uses, or "": AWS reserves a subnet's first address for its router.
+
+    networks: the output of `evernat-router clients`. Only those count that are translated to `private_ip`.
+    """
+    for network, served_by in (line.split() for line in networks if len(line.split()) == 2):
+        if served_by == private_ip:
+            address, _unused, prefix = network.partition("/")
+            return address if prefix in ("", "31", "32") else first_address((address, int(prefix)))
+    return ""
 
 
 def connect(mac: str, client: str, server: tuple[str, int]) -> str:

@@ -29,7 +29,9 @@ def is_on(resource: str = "") -> bool:
 def applies_to(cib: Element, resource: str) -> bool:
     """Return whether the configuration suspends the resource on all nodes."""
     own = (each for each in cib.iter("primitive") if each.get("id") == resource)
-    meta = _values(*cib.iter("rsc_defaults"), *(each for one in own for each in one.iterfind("meta_attributes")))
+    sets = (each for one in own for each in one.iterfind("meta_attributes"))
+    # A deployment suspends the resource for seconds, with a rule that expires. A killed one leaves that rule behind.
+    meta = _values(*cib.iter("rsc_defaults"), *(each for each in sets if each.find("rule/date_expression") is None))
     return (
         _values(*cib.iter("crm_config")).get("maintenance-mode") in TRUE_VALUES
         or meta.get("maintenance") in TRUE_VALUES

@@ -14,7 +14,11 @@ PATH = "path"  # 1: the node can reach the internet
 PATH_FAILED = "path-failed"  # 1: client traffic failed on the node, and has not passed there since
 WANTED = "wanted"  # 1: a switchover to this node has been requested
 NAT64_DOWN = "nat64-down"  # 1: the node cannot translate IPv6; no constraint uses it
-REFUSAL = "refusal"  # why the last switchover to this node failed; private, so it is not in the CIB
+# About the last switchover to this node; private, so they are not in the CIB.
+REFUSAL = "refusal"  # why it failed
+REMARK = "remark"  # what it left unchanged or could not verify
+OUTAGE = "outage"  # the seconds for which the Elastic IP was on this node without carrying traffic
+TEST_SERVER = "test-server"  # the source's choice of a server for testing that the traffic arrives
 TAKEN_BACK = "taken-back"  # when AWS will reclaim this Spot Instance (seconds since the epoch)
 REVISION = "revision"  # of the node's NAT settings (watcher/revisions.py); private, so it is not in the CIB
 

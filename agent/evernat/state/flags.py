@@ -17,6 +17,11 @@ PEER_UP = "peer-up"  # the peer replies only on its primary address. Content: th
 LEAVING = "leaving"  # this node is the source of an unfinished switchover
 ARRIVING = "arriving"  # this node is the target of an unfinished switchover. Content: the name of the source.
 UNCLAIMED = "unclaimed"  # the watcher has found no lease of the peer since it lost contact
+UNRENEWED = "unrenewed"  # it has found that by waiting for a renewal, because no read could be proven fresh
+# The watcher's parameters that a move needs. Adding them to the resource would make Pacemaker restart it.
+PEER_ENI = "peer-eni"  # Content: the ID of the peer's ENI.
+REPAIRS_ROUTES = "repairs-routes"  # `repair_drift` includes routes
+ASSOCIATIONS, ROUTES, UNROUTED = "associations", "routes", "unrouted"  # see resources/eip/last_known.py
 
 
 class Flag:
@@ -40,6 +45,12 @@ class Flag:
         """Set the flag. Without content, this also works if /run is full."""
         with contextlib.suppress(OSError), open(self._path, "w") as file:
             file.write(content)
+
+    def set_if(self, condition: bool) -> None:
+        if condition:
+            self.set()
+        else:
+            self.clear()
 
     def clear(self) -> None:
         with contextlib.suppress(OSError):

@@ -19,7 +19,7 @@ from evernat.aws.boto_format import from_xml
 from evernat.aws.ec2 import Ec2
 from evernat.aws.http_client import HttpClient
 from evernat.aws.imds import Metadata
-from evernat.resources.eip import association
+from evernat.resources.eip import association, routes
 from rollout.clients import Route, Vpc
 from rollout.cutover import Move
 from rollout.errors import calling
@@ -191,9 +191,7 @@ def _route_calls(move: Move) -> list[Mapping[str, str]]:
 
 
 def _route_call(route: Route, interface_id: str) -> Mapping[str, str]:
-    if route.destination == association.NAT64_PREFIX:
-        return association.nat64_route(route.table_id, interface_id)
-    return association.default_route("ReplaceRoute", route.table_id, interface_id)
+    return routes.write(routes.Route(route.table_id, route.destination), interface_id)
 
 
 def _write(ec2: Ec2, request: Mapping[str, str]) -> None:

@@ -65,6 +65,11 @@ class StaleEc2:
             </associationId><networkInterfaceId>{seen["place"][0]}</networkInterfaceId><privateIpAddress>
             {seen["place"][1]}</privateIpAddress><tagSet>{tags}</tagSet></item></addressesSet></r>"""
 
+    def DescribeRouteTables(self, parameters: Any) -> str:
+        tables = (table for name, table in parameters.items() if name.startswith("Filter.1.Value."))
+        items = "".join(f"<item><routeTableId>{table}</routeTableId></item>" for table in tables)
+        return f"<r><routeTableSet>{items}</routeTableSet></r>"
+
     def CreateTags(self, parameters: Any) -> str:
         self._put(tags={**self.state["tags"], parameters["Tag.1.Key"]: parameters["Tag.1.Value"]})
         return "<r/>"
@@ -80,7 +85,7 @@ class StaleEc2:
         if self.state["place"] == place:
             return f"<r><associationId>{self.state['association']}</associationId></r>"
         if self.state["association"] and parameters["AllowReassociation"] == "false":
-            raise ApiError("Resource.AlreadyAssociated")
+            raise ApiError("Resource.AlreadyAssociated", f"associated with associate-id {self.state['association']}")
         return f"<r><associationId>{self.lead_to(*place)}</associationId></r>"
 
     def ReplaceRoute(self, parameters: Any) -> str:

@@ -25,7 +25,8 @@ from evernat.pacemaker import ocf
 from evernat.resources.eip import claim_tags, client, dry_run, migrate, mover
 from evernat.resources.eip.association import FOREIGN, HERE, UNASSOCIATED, WITH_PEER, Association
 from evernat.resources.eip.client import Client
-from evernat.state.flags import UNCLAIMED, Flag
+from evernat.resources.eip.planned_mover import PlannedMover
+from evernat.state.flags import HELD, LEAVING, UNCLAIMED, Flag
 from evernat.util.deadline import Deadline
 from evernat.watcher.checks.drift_scan import DriftScanner, Outcome
 from evernat.watcher.modes import eip
@@ -46,7 +47,8 @@ def time(monkeypatch: pytest.MonkeyPatch) -> VirtualClock:
 def settings_of(host: str) -> Any:
     other = B if host == A else A
     return SimpleNamespace(
-        service_id=EIP, interface_id=PLACES[host][0], private_ip=PLACES[host][1], peer_ip=PLACES[other][1],
+        service_id=EIP, allocation_id=EIP, elastic_ip=EIP, attribute_like=str,
+        interface_id=PLACES[host][0], private_ip=PLACES[host][1], peer_ip=PLACES[other][1],
         route_tables=[TABLE],
     )  # fmt: skip
 
@@ -61,16 +63,17 @@ def witness_on(host: str, ec2: Any, monkeypatch: pytest.MonkeyPatch) -> Witness:
     return witness
 
 
-def start_on(host: str, ec2: Any, time: VirtualClock, log: Recorder, answers: bool = False) -> mover.EipMover:
+def start_on(host: str, ec2: Any, time: VirtualClock, log: Recorder, answers: bool = False) -> PlannedMover:
     deps: Any = SimpleNamespace(
         elastic_ip=Client(ec2, EIP),
         api_health=hedging.ApiHealth(),
+        connect_separately=lambda: SimpleNamespace(read_routes=lambda tables, timeout: {}),
         clock=time,
         answers=lambda: answers,
         instance_id=lambda timeout: host,
     )
     call: Any = SimpleNamespace(settings=settings_of(host), action="start", log=log)
-    return mover.EipMover(call, deps)
+    return PlannedMover(call, deps)
 
 
 # --- a start
@@ -117,7 +120,7 @@ def test_a_planned_move_leaves_what_somebody_has_just_taken(time: VirtualClock, 
     ec2.lead_to("eni-0cccccccccccccccc", "10.0.9.9")
     time.sleep(1)
     with pytest.raises(ocf.Failure, match="outside this cluster"):
-        start_on(B, ec2, time, log, answers=True).check_planned(lambda timeout: "", Deadline(60, time.now))
+        start_on(B, ec2, time, log, answers=True).check(lambda timeout: "", Deadline(60, time.now))
     assert ec2.state["place"][1] == "10.0.9.9"
 
 
@@ -334,12 +337,24 @@ def test_no_service_goes_home_without_its_elastic_ip(time: VirtualClock, monkeyp
     assert "outside this cluster" in regular_check(ec2, monkeypatch).trouble
 
 
+@pytest.mark.parametrize(
+    ("holder", "flags", "repairs"),
+    [
+        (A, [HELD], ["route"]),
+        (A, [], []),
+        (A, [HELD, LEAVING], []),
+        (B, [HELD], []),
+        ("", [], ["elastic_ip"]),
+    ],
+)
+def test_drift_repair_writes_only_the_owners_routes_and_a_free_address(time, holder, flags, repairs):
+    for name in flags:
+        Flag(EIP, name).set()
+    ec2 = StaleEc2(time, 0, holder)
+    assert [kind for kind in ("elastic_ip", "route") if eip.may_repair(settings_of(A), ec2, kind, 5.0)] == repairs
+
+
 # --- a planned move
-
-
-@pytest.mark.parametrize(("endpoint", "least"), [("192.0.2.100", 3.0), ("10.0.1.200", 15.0), ("fd00::1", 3.0)])
-def test_a_planned_move_waits_longer_where_ec2_is_in_the_vpc(endpoint: str, least: float) -> None:
-    assert migrate._seconds_for_effect(endpoint) == least
 
 
 @pytest.mark.parametrize(("kept", "begins"), [(True, False), (None, False), (False, True)])
@@ -361,9 +376,10 @@ def test_a_move_to_the_host_that_serves_already_is_done(
     settings = SimpleNamespace(**{**vars(settings_of(B)), **vars(config)})
     for module, name, stand_in in (
         (migrate, "Lock", lambda *_unused: contextlib.nullcontext()),
-        (mover.EipMover, "check_planned", lambda *_unused: None),
+        (PlannedMover, "check", lambda *_unused: None),
         (migrate, "_record_success", ended.append),
-        (migrate.rollback, "publish_reason", lambda *_unused: None),
+        (migrate.attributes, "publish", lambda *_unused: None),
+        (migrate.attributes, "read", lambda *_unused: "none"),
         (migrate.netconfig, "read_view", lambda _config: SimpleNamespace(link=1)),
         (migrate.netconfig, "faults", lambda *_unused: []),
         (migrate.netconfig, "tear_down", lambda _config: None),

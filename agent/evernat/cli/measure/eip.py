@@ -4,16 +4,16 @@
 
 from __future__ import annotations
 
-import socket
 import time
 from typing import TYPE_CHECKING, Callable
 
 from _evernat_core.api import ApiError
-from evernat.aws import session
+from evernat.aws import resolver, session
 from evernat.aws.endpoint import address_of, ec2_endpoint
 from evernat.aws.imds import Metadata
 from evernat.cli.measure.base import CALL_SECONDS, POLL_INTERVAL, Refused
-from evernat.resources.eip.association import associate, default_route
+from evernat.resources.eip import routes
+from evernat.resources.eip.association import associate
 from evernat.resources.eip.client import Client
 from evernat.util.deadline import Deadline
 from evernat.util.lock import Lock
@@ -71,7 +71,7 @@ class Measurement:
         calls = [
             {"Action": "DisassociateAddress", "AssociationId": self._association()},
             associate(settings.allocation_id, settings.interface_id, settings.private_ip),
-            *(default_route("ReplaceRoute", table, settings.interface_id) for table in settings.route_tables or ()),
+            *(routes.write(route, settings.interface_id) for route in self._own_routes()),
         ]
         for call in calls:
             self.client.ec2.dry_run(call, CALL_SECONDS)
@@ -89,13 +89,14 @@ class Measurement:
         self.client.associate(settings.interface_id, settings.private_ip, CALL_SECONDS)
         call = self._now() - called
         on = self._until(True, TRAFFIC_RESUME_SECONDS)
-        called = self._now()
-        self._put_routes()
-        route = (self._now() - called) / len(settings.route_tables) if settings.route_tables else 0.0
+        own, called = self._own_routes(), self._now()
+        for each in own:
+            self.client.put_route(each, settings.interface_id, CALL_SECONDS)
+        route = (self._now() - called) / len(own) if own else 0.0
         return {"call": call, "off": off, "on": on, "route": route}
 
     def bring_back(self) -> None:
-        """Point the Elastic IP and the routes at this node again, from any state, unless another node has them."""
+        """Associate the Elastic IP with this node again, from any state, unless another node has it."""
         settings = self.settings
         end = self._now() + RESTORE_SECONDS
         while True:
@@ -105,7 +106,6 @@ class Measurement:
                     self.client.associate(settings.interface_id, settings.private_ip, CALL_SECONDS)
                 elif not seen.leads_to(settings.interface_id, settings.private_ip):
                     raise Refused(f"another node has taken the Elastic IP: {seen}")
-                self._put_routes()
                 return
             except ApiError:
                 if self._now() >= end:
@@ -118,9 +118,11 @@ class Measurement:
             raise Refused(f"EC2 does not show the Elastic IP on this node: {seen}")
         return seen.association_id
 
-    def _put_routes(self) -> None:
-        for table in self.settings.route_tables or ():
-            self.client.put_route(table, self.settings.interface_id, CALL_SECONDS)
+    def _own_routes(self) -> list[routes.Route]:
+        """Return the default routes that point to this node, so that writing them changes nothing."""
+        tables = self.settings.route_tables or []
+        targets = self.client.read_routes(tables, CALL_SECONDS)
+        return routes.leading_to(targets, tables, routes.DEFAULT_ROUTE_CIDR, [self.settings.interface_id])
 
     def _until(self, flows: bool, seconds: float) -> float:
         """Return the seconds until traffic resumes or stops, as the midpoint of the polls around the change."""
@@ -143,7 +145,7 @@ class Measurement:
         settings = self.settings
         server = address_of(ec2_endpoint(settings.endpoint, settings.region))
         try:
-            socket.create_connection(server, CONNECT_SECONDS, (str(settings.private_ip), 0)).close()
+            resolver.connect(*server, CONNECT_SECONDS, str(settings.private_ip)).close()
         except OSError:
             return False
         return True

@@ -16,8 +16,6 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
 
-DEFAULT_ROUTE_CIDR = "0.0.0.0/0"
-NAT64_PREFIX = "64:ff9b::/96"  # as in _evernat_core.routes, which a failover has no time to import
 # Error text for an Elastic IP that is associated outside the cluster.
 OUTSIDE_CLUSTER_MESSAGE = "it was moved to an address outside this cluster"
 # Results of next_step(): already associated here, take it over, read it again, lost the race.
@@ -101,24 +99,4 @@ def associate(allocation_id: str, interface_id: str, private_ip: str, from_other
         "NetworkInterfaceId": interface_id,
         "PrivateIpAddress": private_ip,
         "AllowReassociation": str(from_other).lower(),
-    }
-
-
-def default_route(action: str, table: str, interface_id: str) -> Mapping[str, str]:
-    """Build the ReplaceRoute or CreateRoute call that points a table's default route at an ENI."""
-    return {
-        "Action": action,
-        "RouteTableId": table,
-        "DestinationCidrBlock": DEFAULT_ROUTE_CIDR,
-        "NetworkInterfaceId": interface_id,
-    }
-
-
-def nat64_route(table: str, interface_id: str) -> Mapping[str, str]:
-    """Build the call that points a table's existing NAT64 route at an ENI."""
-    return {
-        "Action": "ReplaceRoute",
-        "RouteTableId": table,
-        "DestinationIpv6CidrBlock": NAT64_PREFIX,
-        "NetworkInterfaceId": interface_id,
     }

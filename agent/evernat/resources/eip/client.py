@@ -17,8 +17,9 @@ from typing import TYPE_CHECKING, Callable, TypeVar
 from _evernat_core.api import ApiError, MonotonicClock, backoff, retry_api_call
 from evernat.aws import responses
 from evernat.aws.filters import filtered_call
-from evernat.resources.eip import claim_tags
-from evernat.resources.eip.association import Association, associate, default_route, nat64_route
+from evernat.resources.eip import claim_tags, routes
+from evernat.resources.eip.association import Association, associate
+from evernat.resources.eip.last_known import LastKnown
 from evernat.state import managed
 from evernat.util.prefetch import Prefetch
 
@@ -28,10 +29,11 @@ if TYPE_CHECKING:
 
     from evernat.aws.ec2 import Ec2
     from evernat.aws.hedging import HedgedEc2
+    from evernat.resources.eip.routes import Route, Target
 
 Result = TypeVar("Result")
 
-NO_ROUTE_MESSAGE = "no route defined"  # part of EC2's error message for replacing a missing route
+ASSOCIATION_ID_PREFIX = "eipassoc-"
 CALL_SECONDS = 30.0  # timeout of one call. It can be long, because a lost request is repeated sooner (hedging.py).
 RETRY_SECONDS = 6.0  # how long a call is retried after transient errors
 WITHDRAWAL_SECONDS = 12.0  # timeout for withdrawing a claim, which has expired by then
@@ -66,6 +68,7 @@ class Client:
     def __init__(self, ec2: Ec2 | HedgedEc2, allocation_id: str) -> None:
         self.ec2 = ec2
         self.allocation_id = allocation_id
+        self._last_known = LastKnown(allocation_id)
         self._prefetch: Prefetch[Association] | None = None
         self._random = random.Random()
 
@@ -125,22 +128,46 @@ class Client:
         """Return whether the Elastic IP is still associated with this address, by associating it again.
 
         Unlike a read, a write is never stale: EC2 rejects it if the Elastic IP is associated elsewhere. An unassociated
-        Elastic IP becomes associated here again.
+        Elastic IP becomes associated here again. EC2 may also reject it for the present target, so a rejection counts
+        only once the association that it names is known. If reads do not show that in time, the rejection is raised.
         """
+        end = time.monotonic() + timeout
         try:
             self.call_with_retries(partial(self.associate, interface_id, private_ip), timeout)
         except ApiError as error:
             if not error.stale:
                 raise
-            return False
+            try:
+                return self._find_place(error, interface_id, end) == (interface_id, private_ip)
+            except ApiError as cause:
+                raise error from cause
         return True
+
+    def _find_place(self, rejection: ApiError, author: str, end: float) -> tuple[str, str]:
+        """Return the ENI and private address of the association that has caused a rejection."""
+        words = (word.strip(".,'") for word in rejection.message.split())
+        named = next((word for word in words if word.startswith(ASSOCIATION_ID_PREFIX)), "")
+        if place := self._last_known.places().get(named):
+            return place
+        if not named:
+            seen = self.describe_consistent(author, end - time.monotonic())
+            return seen.interface_id, seen.private_ip
+        began = time.monotonic()
+        while (seen := self.call_with_retries(self._describe, end - time.monotonic())).association_id != named:
+            pause = max(MIN_PAUSE_SECONDS, (time.monotonic() - began) * PAUSE_FRACTION)
+            if time.monotonic() + pause >= min(end, began + RETRY_SECONDS):  # it may also have ended since
+                raise ApiError("Timeout", f"EC2 does not show {named}")
+            time.sleep(pause)
+        return seen.interface_id, seen.private_ip
 
     def _describe(self, timeout: float) -> Association:
         wanted = filtered_call("DescribeAddresses", {"allocation-id": [self.allocation_id]})
         item = self.ec2.ask(wanted, timeout).find("./{*}addressesSet/{*}item")
         if item is None:
             raise ApiError("InvalidAllocationID.NotFound", f"there is no {self.allocation_id} in {self.ec2.region}")
-        return _association(item)
+        seen = _association(item)
+        self._last_known.add_place(seen.association_id, seen.interface_id, seen.private_ip)
+        return seen
 
     def is_replaced(self, interface_id: str, private_ip: str) -> bool:
         """Return whether another Elastic IP is associated with this private address."""
@@ -151,47 +178,38 @@ class Client:
             for each in map(_association, items)
         )
 
-    def routes_to(
-        self, interface_ids: Sequence[str], tables: Sequence[str], timeout: float = CALL_SECONDS
-    ) -> list[tuple[str, str]]:
-        """Return the table and destination of each route in `tables` that points to one of these ENIs."""
-        wanted = filtered_call("DescribeRouteTables", {"route-table-id": tables})
-        return [
-            (
-                responses.required(table, "routeTableId"),
-                each.findtext("{*}destinationCidrBlock") or each.findtext("{*}destinationIpv6CidrBlock") or "",
-            )
-            for table in self.ask(wanted, timeout).findall("./{*}routeTableSet/{*}item")
-            for each in table.findall("./{*}routeSet/{*}item")
-            if each.findtext("{*}networkInterfaceId") in interface_ids
-        ]
+    def read_routes(self, tables: Sequence[str], timeout: float = CALL_SECONDS) -> dict[Route, Target]:
+        """Return the default and NAT64 routes of all client route tables, and store them as the last known state."""
+        if not tables:
+            return {}
+        response = self.ask(filtered_call("DescribeRouteTables", {"route-table-id": tables}), timeout)
+        targets = routes.parse(response, tables)
+        self._last_known.set_targets(targets)
+        return targets
 
     def disassociate(self, association_id: str, timeout: float) -> None:
         self.ec2.ask({"Action": "DisassociateAddress", "AssociationId": association_id}, timeout)
 
     def associate(self, interface_id: str, private_ip: str, timeout: float, from_other: bool = False) -> str:
         """Associate the Elastic IP if it is free or `from_other` is set. Return the association ID."""
-        return responses.required(
-            self.ec2.ask(associate(self.allocation_id, interface_id, private_ip, from_other), timeout), "associationId"
-        )
+        response = self.ec2.ask(associate(self.allocation_id, interface_id, private_ip, from_other), timeout)
+        association_id = responses.required(response, "associationId")
+        self._last_known.add_place(association_id, interface_id, private_ip)
+        return association_id
 
-    def put_route(self, table: str, interface_id: str, timeout: float) -> None:
-        """Point a table's default route at an ENI. Create a missing route unless Terraform owns it."""
+    def put_route(self, route: Route, interface_id: str, timeout: float) -> None:
+        """Point a route at an ENI.
+
+        A missing route stays missing if Terraform owns it, or if it is for NAT64, which may be about to be turned off.
+        """
         end = time.monotonic() + timeout
         try:
-            self.ec2.ask(default_route("ReplaceRoute", table, interface_id), timeout)
+            self.ec2.ask(routes.write(route, interface_id), timeout)
         except ApiError as error:
-            if NO_ROUTE_MESSAGE not in error.message.lower() or not managed.may_create_routes():
+            if not routes.is_missing(error) or not (route.is_nat64 or managed.may_create_routes()):
                 raise
-            self.ec2.ask(default_route("CreateRoute", table, interface_id), end - time.monotonic())
-
-    def put_nat64_route(self, table: str, interface_id: str, timeout: float) -> None:
-        """Point a table's NAT64 route at an ENI. A deleted route stays deleted: NAT64 may be about to be turned off."""
-        try:
-            self.ec2.ask(nat64_route(table, interface_id), timeout)
-        except ApiError as error:
-            if NO_ROUTE_MESSAGE not in error.message.lower():
-                raise
+            if not route.is_nat64:
+                self.ec2.ask(routes.write(route, interface_id, "CreateRoute"), end - time.monotonic())
 
     def claim(self, instance_id: str, seconds: float) -> None:
         """Claim the Elastic IP for `seconds`, to show the peer that this node is active. 0 withdraws the claim."""

@@ -7,13 +7,16 @@ This finds missing IAM permissions before a failover. The OCF action `validate-a
 
 from __future__ import annotations
 
+import random
 import time
 from typing import TYPE_CHECKING
 
-from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
-from evernat.resources.eip import claim_tags, nat64_routes
-from evernat.resources.eip.association import NAT64_PREFIX, associate, default_route, nat64_route
+from _evernat_core.api import UNAUTHORIZED_CODE, ApiError, MonotonicClock, backoff, retry_api_call
+from evernat.resources.eip import claim_tags, routes
+from evernat.resources.eip.association import associate
+from evernat.resources.eip.routes import NAT64_PREFIX, Route
 from evernat.state import managed, nat64
+from evernat.util import parallel
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -27,6 +30,7 @@ if TYPE_CHECKING:
 # action is reported separately, with the warning below.
 TAG_ACTION = "CreateTags"
 TAGS_DENIED_WARNING = "in a network partition, a node may detect late or never that its peer is active"
+CALLS_PER_THREAD = 6  # more dry runs are made concurrently, so that they take the same time for any number of tables
 
 
 def calls(seen: Association, interface_id: str, private_ip: str, tables: Sequence[str]) -> list[Mapping[str, str]]:
@@ -40,7 +44,7 @@ def calls(seen: Association, interface_id: str, private_ip: str, tables: Sequenc
     return [
         *([disassociate] if seen.association_id else []),
         associate(seen.allocation_id, interface_id, private_ip),
-        *(default_route(action, table, interface_id) for table in tables for action in actions),
+        *(routes.write(Route(table), interface_id, action) for table in tables for action in actions),
         claim_tags.write(seen.allocation_id, "", 0),  # the tag by which a node announces that it is active
         claim_tags.mark(seen.allocation_id, "", 0),  # a timestamp tag that reveals out-of-date EC2 responses
     ]
@@ -50,7 +54,7 @@ def refused(ec2: Ec2 | HedgedEc2, wanted: Sequence[Mapping[str, str]], timeout: 
     """Send each call in `wanted` as a dry run, and return the errors by the name of the rejected call.
 
     The tags share one call, and are tried separately only if it is rejected. Raise ApiError if EC2 is unreachable or
-    busy.
+    busy. `ec2` must be thread-safe.
     """
     end = time.monotonic() + timeout
     tags = [call for call in wanted if call["Action"] == TAG_ACTION]
@@ -66,13 +70,13 @@ def nat64_refusal(client: Client, interface_id: str, tables: Sequence[str], time
         return ""
     end = time.monotonic() + timeout
     try:
-        owned = nat64_routes.owned_tables(client, tables, timeout)
+        owned = routes.leading_to(client.read_routes(tables, timeout), tables, NAT64_PREFIX, nat64.interfaces())
     except ApiError as error:
         if error.lost or error.busy:
             raise
         errors = {"DescribeRouteTables": error}
     else:
-        errors = _send(client.ec2, [nat64_route(table, interface_id) for table in owned], end)
+        errors = _send(client.ec2, [routes.write(route, interface_id) for route in owned], end)
     return f"a failover to this node would not move {NAT64_PREFIX}: {format_refusals(errors)}" if errors else ""
 
 
@@ -87,13 +91,30 @@ def _merge_tags(tags: Sequence[Mapping[str, str]]) -> dict[str, str]:
 
 def _send(ec2: Ec2 | HedgedEc2, wanted: Sequence[Mapping[str, str]], end: float) -> dict[str, ApiError]:
     errors: dict[str, ApiError] = {}
-    for parameters in wanted:
+    batches = parallel.batches(wanted, CALLS_PER_THREAD)
+
+    def is_retryable(error: ApiError) -> bool:
+        return error.busy and len(batches) > 1  # so many calls can use up EC2's rate limit by themselves
+
+    def send(parameters: Mapping[str, str]) -> None:
         try:
-            ec2.dry_run(parameters, end - time.monotonic())
+            retry_api_call(
+                lambda: ec2.dry_run(parameters, end - time.monotonic()),
+                MonotonicClock(),
+                end,
+                lambda times: backoff(times, random.Random()),
+                is_retryable,
+            )
         except ApiError as error:
             if error.lost or error.busy:
                 raise
             errors.setdefault(_name(parameters), error)
+
+    def send_all(batch: Sequence[Mapping[str, str]]) -> None:
+        for parameters in batch:
+            send(parameters)
+
+    parallel.for_each(send_all, batches)
     return errors
 
 

@@ -1,46 +1,42 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Switch an Elastic IP over without downtime: both nodes forward while EC2 moves the address and the routes.
+"""Switch an Elastic IP over: both nodes forward while EC2 moves the address and the routes.
 
 Pacemaker runs `migrate_to` on the source node, `migrate_from` on the target node, and then `stop` on the source.
 Meanwhile each node mirrors the clients' packets to the other (mirror.py), so that both track every connection. Only the
 packets of the node that has the Elastic IP reach the internet.
+
+If the traffic or a route does not arrive, the target hands the Elastic IP back to the source, which has never stopped.
 """
 
 from __future__ import annotations
 
-import socket
 import time
 from functools import partial
 from typing import TYPE_CHECKING
 
 from _evernat_core.api import ApiError
-from evernat.aws.endpoint import address_of, ec2_endpoint, is_vpc_address
 from evernat.aws.own_interface import why_unfit
 from evernat.kernel import netconfig
 from evernat.pacemaker import ocf
+from evernat.pacemaker.names import OUTAGE, REFUSAL, REMARK, TEST_SERVER
 from evernat.pacemaker.ocf import Call, Failure
-from evernat.resources.eip import cleanup, mirror, resend, rollback
+from evernat.resources.eip import attributes, cleanup, mirror, resend
+from evernat.resources.eip.arrival import MAX_PROPAGATION_SECONDS, Arrival, choose_server
 from evernat.resources.eip.dependencies import Dependencies
-from evernat.resources.eip.mover import EipMover
-from evernat.state import failed_starts, moves
+from evernat.resources.eip.planned_mover import PlannedMover
+from evernat.state import failed_starts, moves, path_failure
 from evernat.state.flags import ARRIVING, LEAVING, Flag
 from evernat.util.lock import Lock
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
-
     from evernat.resources.eip.settings import Settings
-    from evernat.util.deadline import Deadline
 
-# After EC2 has accepted the move, the source node keeps forwarding for a time between these limits. No API reports when
-# the move takes effect, so the target node tests that by connecting to the EC2 endpoint.
-MIN_PROPAGATION_SECONDS = 3.0
-VPC_PROPAGATION_SECONDS = 15.0  # the minimum if that is a VPC endpoint, which proves nothing about internet access
-MAX_PROPAGATION_SECONDS = 30.0
-RESERVE_SECONDS = MAX_PROPAGATION_SECONDS + 10.0  # the part of the action's timeout left for that wait or a rollback
-CONNECT_SECONDS = 0.5  # timeout of the test connection that shows whether the change has taken effect
-POLL_INTERVAL = 0.1  # seconds between test connections
+HAND_BACK_SECONDS = 10.0  # the part of the action's timeout left for a rollback
+RESERVE_SECONDS = MAX_PROPAGATION_SECONDS + HAND_BACK_SECONDS  # and for the wait before it
+# After a rollback, the source's watcher needs this long to confirm its Elastic IP. Until then Pacemaker would stop it.
+SOURCE_CHECK_SECONDS = 3.0
+RETURN_SECONDS = 6.0  # time for a rollback to take effect
 LOCK_SECONDS = 5.0  # the longest wait for another action on this resource
 CALL_SECONDS = 2.0  # timeout of an EC2 call
 
@@ -48,6 +44,7 @@ CALL_SECONDS = 2.0  # timeout of an EC2 call
 def migrate_to(call: Call) -> int:
     """Start mirroring on the source node, which keeps forwarding."""
     Flag(call.settings.service_id, LEAVING).set()
+    attributes.publish(call, TEST_SERVER, choose_server(call.settings), _target(call))
     mirror.enable(call.settings.mark)  # the firewall mark on the packets of this Elastic IP's clients
     if call.settings.replication:
         resend.start(call)
@@ -64,7 +61,7 @@ def migrate_from(call: Call, deps: Dependencies | None = None) -> int:
     deps = deps or Dependencies(settings)
     began = deps.clock.now()
     config = settings.link_config()
-    mover = EipMover(call, deps)
+    mover = PlannedMover(call, deps)
     with Lock(settings.service_id, call.deadline.part(LOCK_SECONDS), "start"):
         if _is_here(settings, deps):
             mirror.disable(settings.mark)
@@ -73,21 +70,22 @@ def migrate_from(call: Call, deps: Dependencies | None = None) -> int:
             return ocf.OCF_SUCCESS
         until = call.deadline.part(call.deadline.left() - RESERVE_SECONDS)
         try:
-            seen = mover.check_planned(partial(_why_unfit, settings, deps), until)
+            mover.check(partial(_why_unfit, settings, deps), until)
+            arrival = Arrival(settings, attributes.read(call, TEST_SERVER))
             commit = deps.commit(call.log, is_switchover=True) if settings.replication else None
             mirror.enable(settings.mark)
             netconfig.prepare(config)
             if commit is not None:
                 commit.join(call.deadline.part(call.deadline.left() / 2))
             netconfig.configure(config)
-            outcome = mover.take_planned(seen, partial(_has_arrived, settings), until)
-            settled = _wait_for_effect(settings, call.deadline, mover.confirm_planned)
+            outcome = mover.switch_over(arrival.connects, until)
+            settled = _wait_for_effect(call, mover, arrival)
             if commit is not None:
                 commit.finish()
             mirror.disable(settings.mark)
         except (ApiError, netconfig.HostError, Failure) as error:
             netconfig.tear_down(config)
-            rollback.publish_reason(call, str(error))
+            attributes.publish(call, REFUSAL, str(error))
             raise Failure(str(error)) from error
         _record_success(call)
     seconds = deps.clock.now() - began
@@ -121,8 +119,8 @@ def _is_here(settings: Settings, deps: Dependencies) -> bool:
         return deps.elastic_ip.keep(settings.interface_id, settings.private_ip, CALL_SECONDS)
     except netconfig.HostError:
         return False
-    except ApiError:
-        return True  # an EC2 outage must not stop a working service
+    except ApiError as error:
+        return not error.stale  # an EC2 outage must not stop a working service
 
 
 def _record_success(call: Call) -> None:
@@ -141,34 +139,47 @@ def _target(call: Call) -> str | None:
     return call.environ.get("OCF_RESKEY_CRM_meta_migrate_target")
 
 
-def _wait_for_effect(settings: Settings, deadline: Deadline, confirm: Callable[[], None]) -> float:
-    """Wait until the Elastic IP's traffic arrives here, and return the seconds waited. `confirm` may raise Failure."""
-    until, began = deadline.part(MAX_PROPAGATION_SECONDS), time.monotonic()
-    minimum: float | None = None  # seconds to wait; set while connections succeed
-    while until.left() > 0 and (minimum is None or time.monotonic() - began < minimum):
-        endpoint = _connect_to_ec2(settings)
-        minimum = _seconds_for_effect(endpoint) if endpoint else None
-        time.sleep(POLL_INTERVAL)
-        confirm()
-    return time.monotonic() - began
+def _wait_for_effect(call: Call, mover: PlannedMover, arrival: Arrival) -> float:
+    """Wait until the traffic and the routes have arrived, and return the seconds waited.
+
+    Otherwise roll back and raise Failure. If that is impossible, this node stays active, because it has the Elastic IP,
+    and only `evernat move` fails.
+    """
+    until = call.deadline.part(call.deadline.left() - HAND_BACK_SECONDS)
+    no_traffic = arrival.wait(until, mover.confirm)
+    if no_traffic:
+        path_failure.record(call.settings.service_id, no_traffic)
+    elif arrival.is_observable:
+        path_failure.clear(call.settings.service_id)
+    problem = no_traffic or mover.complete_routes(until)
+    rollback = call.deadline.part(call.deadline.left() - SOURCE_CHECK_SECONDS)
+    if problem and mover.hand_back(lambda: not arrival.connects(), rollback):
+        if no_traffic:
+            attributes.publish(call, OUTAGE, f"{until.spent():.0f}")
+        _wait_for_source(call)
+        raise Failure(problem)
+    _report(call, REFUSAL, problem)
+    _report(call, REMARK, _remark(arrival.is_observable, mover.routes.foreign))
+    return until.spent()
 
 
-def _has_arrived(settings: Settings) -> bool:
-    """Return whether traffic proves that this node has the Elastic IP."""
-    endpoint = _connect_to_ec2(settings)
-    return bool(endpoint) and not is_vpc_address(endpoint)
+def _wait_for_source(call: Call) -> None:
+    """Forward until a rollback has taken effect. Then stop, which makes the source's watcher check the Elastic IP."""
+    time.sleep(min(RETURN_SECONDS, call.deadline.left() / 2))
+    netconfig.tear_down(call.settings.link_config())
+    time.sleep(min(SOURCE_CHECK_SECONDS, call.deadline.left() / 2))
 
 
-def _connect_to_ec2(settings: Settings) -> str:
-    """Open a TCP connection from the private address behind the Elastic IP. Return EC2's address, or "" on failure."""
-    server = address_of(ec2_endpoint(settings.endpoint, settings.region))
-    try:
-        with socket.create_connection(server, CONNECT_SECONDS, (settings.private_ip, 0)) as connection:
-            return str(connection.getpeername()[0])
-    except OSError:
-        return ""
+def _remark(is_observable: bool, foreign: list[str]) -> str:
+    """Return what the operator must know about a successful switchover, or ""."""
+    remarks = [] if is_observable else ["the traffic could not be verified, because no public AWS server responds"]
+    if foreign:
+        others = f" and {len(foreign) - 1} more" if len(foreign) > 1 else ""
+        remarks.append(f"the default route of {foreign[0]}{others} stays with a target outside this cluster")
+    return "; ".join(remarks)
 
 
-def _seconds_for_effect(endpoint: str) -> float:
-    """Return the minimum wait for an EC2 endpoint with this IP address."""
-    return VPC_PROPAGATION_SECONDS if is_vpc_address(endpoint) else MIN_PROPAGATION_SECONDS
+def _report(call: Call, attribute: str, text: str) -> None:
+    if text:
+        call.log("warning", action=call.action, reason=text)
+        attributes.publish(call, attribute, text)

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Move an Elastic IP, and the default routes of its clients' route tables, to this node.
 
-The Pacemaker resource agent `eip` uses this for failovers (start) and switchovers (migrate_from). Each node has its own
-ENI, so the Elastic IP can move between Availability Zones. Only the node that has the Elastic IP writes routes.
+The Pacemaker resource agent `eip` uses this for failovers; planned_mover.py extends it for switchovers. Each node has
+its own ENI, so the Elastic IP can move between Availability Zones. Only the node that has the Elastic IP writes routes.
 association.py explains which node wins if both try to take it. The watcher completes a move that stops halfway
 (watcher/partition/reconciler.py).
 
@@ -12,10 +12,8 @@ During a network partition, the active node protects its Elastic IP with a claim
 
 from __future__ import annotations
 
-import contextlib
 import math
 import random
-import threading
 import time
 from functools import partial
 from typing import TYPE_CHECKING, Callable, TypeVar
@@ -24,7 +22,6 @@ from _evernat_core.api import UNAUTHORIZED_CODE, ApiError, retry_api_call
 from _evernat_core.eni_move import MoveError
 from evernat.kernel import netconfig
 from evernat.pacemaker import membership
-from evernat.pacemaker.ocf import Failure
 from evernat.resources.eip import claim_tags
 from evernat.resources.eip.association import (
     ALREADY_HERE,
@@ -34,11 +31,12 @@ from evernat.resources.eip.association import (
     REREAD,
     next_step,
 )
-from evernat.resources.eip.client import CALL_SECONDS, ROUTE_SECONDS, retry_delay
-from evernat.resources.eip.nat64_routes import Nat64Routes
+from evernat.resources.eip.client import CALL_SECONDS, STALE_SECONDS, retry_delay
+from evernat.resources.eip.renewals import Renewals
+from evernat.resources.eip.route_mover import RouteMover
 from evernat.resources.mover import Mover, retry_refused
-from evernat.state import cutover, failed_starts, nat64
-from evernat.state.flags import HELD, PEER_UP, UNCLAIMED, Flag
+from evernat.state import change_marker, cutover, failed_starts, managed
+from evernat.state.flags import HELD, PEER_UP, UNCLAIMED, UNRENEWED, Flag
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -62,9 +60,7 @@ RESUME_SECONDS = 1.0  # the last holder waits this long for EC2, and then starts
 # If the peer could start instead, a start gives up after this many seconds of errors. The limit grows with each start.
 GIVE_WAY_SECONDS = 5.0
 CLAIM_WAIT_SECONDS = membership.POLL_SECONDS + 1.0  # time for the peer to detect a Corosync partition and claim
-SWITCHOVER_RETRY_SECONDS = 10.0  # a switchover that has changed nothing fails after this many seconds of errors
-SWITCHOVER_PAUSE_SECONDS = 2.5  # time between its attempts after a lost response
-CONFIRM_SECONDS = 5.0  # a switchover that is slow to take effect confirms the association this often
+NAT64_SECONDS = 2.0  # the longest wait for the NAT64 routes, which keeps the watcher from completing the move
 MARK_CALLS = 3  # the calls from the watcher's mark to the end of the start's first read
 
 
@@ -90,9 +86,9 @@ class EipMover(Mover):
         self._settings: Settings = call.settings
         self._now = deps.clock.now
         self._held = Flag(self._settings.service_id, HELD)
-        self._held_at = self._read_at = self._checked_at = 0.0
+        self._read_at = 0.0
         self._seconds: dict[str, float] = {}
-        self._nat64: Nat64Routes | None = None
+        self.routes = RouteMover(self._settings, deps, self._log)
         self._random = random.Random()
         self._has_read_after_errors = False
         # The nodes' primary addresses, if the peer replies on its own. As a cluster member, it has stopped NAT.
@@ -101,6 +97,8 @@ class EipMover(Mover):
         self._joins = deps.count_joins(self._reachable_hosts) if self._is_corosync_split() else []
         # A switchover request can cause a start before the watcher has read the claim. An earlier mark proves nothing.
         self._trusts_mark = self._has_peer_stopped or Flag(self._settings.service_id, UNCLAIMED).is_set()
+        self._renewals = Renewals()
+        self._accepts_stale = Flag(self._settings.service_id, UNRENEWED).is_set()
 
     def is_ours(self) -> bool:
         """Return whether this node was the last to have the Elastic IP, unless EC2 promptly reports otherwise.
@@ -118,6 +116,8 @@ class EipMover(Mover):
             if self._deps.elastic_ip.keep(settings.interface_id, settings.private_ip, RESUME_SECONDS):
                 return not self.failed  # after a failed start, `take` completes the move and records it
         except ApiError as error:
+            if error.stale:
+                return False  # the address has an unknown association, which `take` reads
             self._log("warning", reason=f"this node had the Elastic IP last, but EC2 did not confirm that: {error}")
             return not self._deps.answers()
         self._held.clear()
@@ -139,74 +139,20 @@ class EipMover(Mover):
     def take(self, fenced: bool, until: Deadline) -> Outcome:
         self._find_own_id(until.part(INSTANCE_ID_SECONDS))
         seen = retry_refused(lambda: self._move(fenced, until), self.failed, self._log, self._deps.clock)
-        return self._finish(seen, until)
-
-    def check_planned(self, why_unfit: Callable[[float], str], until: Deadline) -> Association:
-        """Check that a switchover can succeed, and return the current association. Raise Failure otherwise.
-
-        why_unfit: returns why this node's ENI cannot carry traffic, or "". Its argument is a timeout.
-        """
-        self._find_own_id(until.part(INSTANCE_ID_SECONDS))
-        seen = self._retry_planned("describe", lambda: self._read_consistent(until), until)
-        if self._is_foreign(seen):
-            raise Failure(f"{seen}: {OUTSIDE_CLUSTER_MESSAGE}")
-        problem = self._retry_planned("describe", lambda: why_unfit(until.left()), until)
-        if problem:
-            raise Failure(problem)
-        return seen
-
-    def take_planned(self, seen: Association, has_arrived: Callable[[], bool], until: Deadline) -> Outcome:
-        """Take over from a cooperating active peer in one call, so that the Elastic IP is never unassociated.
-
-        Time is not critical, because both nodes forward meanwhile. After a lost response, either node may have the
-        address, so both continue until EC2 responds. At the deadline, `has_arrived` decides. Raise Failure.
-        """
-        client, settings, health = self._deps.elastic_ip, self._settings, self._deps.api_health
-        self._log("notice", step="associate", interface=settings.interface_id, address=settings.private_ip)
-        take = partial(client.associate, settings.interface_id, settings.private_ip, from_other=True)
-        lost_before = health.lost
-        self._read_nat64_routes()
-        while True:
-            try:
-                self._retry_planned("associate", lambda: take(min(CALL_SECONDS, until.left())), until)
-                break
-            except Failure:
-                if health.lost == lost_before:
-                    raise
-                if until.left() > 2 * SWITCHOVER_PAUSE_SECONDS:
-                    self._deps.clock.sleep(SWITCHOVER_PAUSE_SECONDS)
-                elif has_arrived():
-                    break
-                else:
-                    raise
-        return self._finish(seen, until)
-
-    def confirm_planned(self) -> None:
-        """Raise Failure if the peer has taken the Elastic IP back, as it does if this node pauses in a switchover."""
-        if self._now() - max(self._held_at, self._checked_at) <= CONFIRM_SECONDS:
-            return
-        self._checked_at = self._now()
-        with contextlib.suppress(ApiError):  # an EC2 outage must not stop a working service
-            if not self._deps.elastic_ip.keep(self._settings.interface_id, self._settings.private_ip, CONFIRM_SECONDS):
-                self._held.clear()
-                raise Failure("the peer has taken the Elastic IP back")
+        # The playbook `configure` makes no AWS calls, so it relies on the first start to switch the routes.
+        return self._finish(seen, until, managed.read_tool() == managed.CONFIGURE and change_marker.is_set())
 
     def wait_until_here(self, until: Deadline) -> bool:
         return netconfig.wait_for_link(self._settings.mac_address, until.part(LINK_SECONDS)) is not None
 
     def complete(self) -> None:
-        if self._nat64 is not None:
-            self._nat64.finish()
+        self.routes.finish(self._call.deadline.part(NAT64_SECONDS))
 
     def give_back(self, deadline: Deadline) -> None:
         """Do nothing: the next start removes this association like any other."""
 
     def log_fields(self) -> dict[str, object]:
         return {"public_ip": self._settings.public_ip}
-
-    def _read_nat64_routes(self) -> None:
-        if self._nat64 is None and self._settings.route_tables and nat64.is_on():
-            self._nat64 = Nat64Routes(self._settings, self._deps, self._log)
 
     def _move(self, fenced: bool, until: Deadline) -> Association:
         """Associate the Elastic IP with this node and return the first read. Raise MoveError on failure."""
@@ -227,9 +173,11 @@ class EipMover(Mover):
                 if step == REREAD:
                     self._pause(REREAD_INTERVAL, until, "a second read of the association")
                     continue
-                self._read_nat64_routes()
+                self.routes.prefetch()
                 if step != ALREADY_HERE:
                     self._take(seen, fenced, until)
+                elif self._accepts_stale:
+                    self._confirm(until)
                 return first
             except ApiError as error:
                 errors += 1
@@ -246,17 +194,39 @@ class EipMover(Mover):
 
         The same errors may have delayed the peer's claim until now.
         """
+        if self._accepts_stale:
+            return self._read_plain(until)
         if not self._has_new_errors():
-            seen: Association = self._timed("describe", until, self._deps.elastic_ip.describe)
+            seen = self._read_plain(until)
             is_marked = self._trusts_mark and self._max_staleness(seen) < math.inf
             is_reliable = not is_first or (is_marked and not self._is_claimed(seen))
             if is_reliable and not self._has_new_errors() and not (is_first and self._is_corosync_split()):
                 return seen
         if is_first and self._is_corosync_split():
             self._deps.clock.sleep(max(0.0, CLAIM_WAIT_SECONDS - until.spent()))
-        fresh = self._timed("describe", until, lambda _unused: self._read_consistent(until))
+        attempt = until.part(STALE_SECONDS + MARK_CALLS * max(1.0, self._deps.api_health.latency))
+        try:
+            seen = self._timed("describe", until, lambda _unused: self._read_consistent(attempt))
+        except ApiError as error:
+            # If only the mark fails, waiting for it could prevent the failover for good.
+            seen = self._read_plain(until)
+            if not (self._has_peer_stopped or self._renewals.have_ended):
+                raise
+            self._log("warning", reason=f"continuing with EC2 reads that may be stale: {error}")
+            self._accepts_stale = True
         self._has_read_after_errors = self._deps.api_health.errors > 0
-        return fresh
+        return seen
+
+    def _read_plain(self, until: Deadline) -> Association:
+        seen: Association = self._timed("describe", until, self._deps.elastic_ip.describe)
+        self._renewals.record(seen.claim, self._now())
+        return seen
+
+    def _confirm(self, until: Deadline) -> None:
+        """Raise ApiError if only a stale read shows the Elastic IP on this node."""
+        keep = partial(self._deps.elastic_ip.keep, self._settings.interface_id, self._settings.private_ip)
+        if not self._timed("associate", until, keep):
+            raise ApiError("Resource.AlreadyAssociated", "the Elastic IP has left this node")
 
     def _has_new_errors(self) -> bool:
         return self._deps.api_health.errors > 0 and not self._has_read_after_errors
@@ -269,8 +239,9 @@ class EipMover(Mover):
         client, settings = self._deps.elastic_ip, self._settings
         refused = self._disassociate(seen, fenced, until) if seen.association_id else None
         self._log("notice", step="associate", interface=settings.interface_id, address=settings.private_ip)
+        associate = partial(client.associate, settings.interface_id, settings.private_ip)
         try:
-            self._retry("associate", until, partial(client.associate, settings.interface_id, settings.private_ip))
+            self._retry("associate", until, associate, check=self.routes.prefetch)
         except ApiError as error:
             raise refused if refused and error.stale else error from None
 
@@ -354,51 +325,19 @@ class EipMover(Mover):
                 self._deps.clock.sleep(min(claim_tags.UNMARKED_SECONDS, until.left()))
             return client.describe(min(CALL_SECONDS, until.left()))
 
-    def _finish(self, seen: Association, until: Deadline) -> Outcome:
-        """Record that this node has the Elastic IP, and update all route tables concurrently."""
+    def _peer_interface_id(self, seen: Association) -> str:
+        return seen.interface_id if seen.private_ip == self._settings.peer_ip else ""
+
+    def _finish(self, seen: Association, until: Deadline, takes_foreign: bool = False) -> Outcome:
+        """Record that this node has the Elastic IP, and move the routes. One that fails does not stop the others."""
         self._held.set()
-        self._held_at = self._now()
-        until = until.part(self._deps.api_health.overdue_after(ROUTE_SECONDS))
-        pending = cutover.pending()
-        threads = [
-            threading.Thread(target=self._put_route, args=(table, until), daemon=True)
-            for table in self._settings.route_tables or ()
-            if table not in pending
-        ]
-        for thread in threads:
-            thread.start()
-        if self._nat64 is not None:
-            self._nat64.begin(threads, self._held_at)
-        for thread in threads:
-            thread.join(until.left() + 1.0)
-        self._seconds["routes"] = self._now() - self._held_at
+        held_at = self._now()
+        selected = self.routes.select(self._peer_interface_id(seen), takes_foreign)
+        self.routes.write(selected, self._settings.interface_id, held_at, until)
+        for table in self.routes.foreign:
+            self._log("warning", table=table, reason="its default route stays with a target outside this cluster")
+        self._seconds["routes"] = self._now() - held_at
         return EipOutcome(seen, self.instance_id, self._seconds)
-
-    def _put_route(self, table: str, until: Deadline) -> None:
-        """Point one default route here. A failure is left to the watcher, so that the other clients have NAT."""
-
-        def put(timeout: float) -> None:
-            if self._now() - self._held_at > ROUTE_SECONDS:
-                raise ApiError("Expired", "the Elastic IP may have moved away again")
-            self._deps.elastic_ip.put_route(table, self._settings.interface_id, timeout)
-
-        self._log("notice", step="route", table=table, interface=self._settings.interface_id)
-        try:
-            self._retry("routes", until, put)
-        except ApiError as error:
-            self._log("warning", table=table, reason=f"its default route could not be pointed at this node: {error}")
-
-    def _retry_planned(self, phase: str, request: Callable[[], Result], until: Deadline) -> Result:
-        """Retry one step of a switchover, briefly even if EC2 refuses it. Raise Failure."""
-        end = until.part(SWITCHOVER_RETRY_SECONDS)
-
-        def attempt() -> Result:
-            try:
-                return self._retry(phase, end, lambda _unused: request())
-            except ApiError as error:
-                raise MoveError(str(error), "Timeout" if error.lost or error.busy else error.code) from error
-
-        return retry_refused(attempt, 0, self._log, self._deps.clock)
 
     def _retry(
         self,

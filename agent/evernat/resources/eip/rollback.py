@@ -9,15 +9,13 @@ source, which it finds running.
 
 from __future__ import annotations
 
-from evernat.pacemaker.names import REFUSAL, WANTED
+from evernat.pacemaker.names import WANTED
+from evernat.resources.eip import attributes
 from evernat.state.flags import ARRIVING, LEAVING, Flag
-from evernat.util.log import MAX_REASON_CHARS, one_line
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from evernat.pacemaker.ocf import Call
-
-COMMAND_SECONDS = 5.0  # timeout for a Pacemaker command
 
 
 def prepare(call: Call) -> None:
@@ -26,13 +24,7 @@ def prepare(call: Call) -> None:
     The move request has served its purpose. If it outlived a killed action, Pacemaker would stop the source.
     """
     Flag(call.settings.service_id, ARRIVING).set(call.environ.get("OCF_RESKEY_CRM_meta_migrate_source", ""))
-    _run(call, ["attrd_updater", "--name", _attribute(call, WANTED), "--delete"])
-
-
-def publish_reason(call: Call, reason: str) -> None:
-    """Make the reason of a failure available to `evernat move`. Pacemaker records none for `migrate_from`."""
-    text = one_line(reason).replace('"', "'")[:MAX_REASON_CHARS]
-    _run(call, ["attrd_updater", "--name", _attribute(call, REFUSAL), "--private", "--update", text])
+    attributes.delete(call, WANTED)
 
 
 def after_stop(call: Call) -> None:
@@ -42,7 +34,7 @@ def after_stop(call: Call) -> None:
     source = arriving.read()
     arriving.clear()
     if source:
-        _run(call, ["crm_resource", "--refresh", "--resource", _resource(call), "--node", source])
+        attributes.run(call, ["crm_resource", "--refresh", "--resource", attributes.resource(call), "--node", source])
 
 
 def on_source(call: Call) -> None:
@@ -53,20 +45,3 @@ def on_source(call: Call) -> None:
 
         mirror.disable(call.settings.mark)
         leaving.clear()
-
-
-def _attribute(call: Call, name: str) -> str:
-    return _resource(call).replace("eip", name, 1)
-
-
-def _resource(call: Call) -> str:
-    return call.environ.get("OCF_RESOURCE_INSTANCE", "")
-
-
-def _run(call: Call, command: list[str]) -> None:
-    """Run a command, and only log an error: the result is a brief restart, whereas a failed stop blocks failovers."""
-    from evernat.util import process
-
-    result = process.run(command, min(COMMAND_SECONDS, call.deadline.left()))
-    if result.returncode:
-        call.log("warning", action=call.action, reason=process.failure_reason(result))

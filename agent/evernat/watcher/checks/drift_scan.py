@@ -20,6 +20,7 @@ from evernat.aws.boto_format import from_xml
 from evernat.aws.filters import filtered_call
 from evernat.aws.vpc import Reader, reject_malformed
 from evernat.kernel.data_path import DataPath
+from evernat.pacemaker.names import Service
 from evernat.state import cutover, managed
 from evernat.watcher.checks import silent_clients
 from evernat.watcher.checks.forwarding import COUNTERS_PATTERN
@@ -87,12 +88,14 @@ class DriftScanner:
         now: Callable[[], float] = time.monotonic,
         why_unfit: Callable[[Ec2, float, Sequence[AwsObject]], str] | None = None,
         peer_ip: str = "",
+        may_repair: Callable[[Ec2, str, float], bool] = lambda _client, _kind, _timeout: True,
     ) -> None:
         """Set up the scanner. `dry_run` tests a failover to this instance; `mac` is used to find the ENI in EC2.
 
         `why_unfit` checks the standby's own ENI, given the ENIs already read, and `peer_ip` is the address of the
-        peer's ENI. A floating ENI has neither.
+        peer's ENI. A floating ENI has neither. `may_repair` approves each repair of the Elastic IP or a route.
         """
+        self._may_repair = may_repair
         self._why_unfit = why_unfit
         self._peer_ip = peer_ip
         self._vpc_id = ""
@@ -130,7 +133,10 @@ class DriftScanner:
 
         repaired, errors = [], []
         for repair, reason in drift.calls(found, self._allowed):
+            kind = drift.kinds_of(reason)[0]
             try:
+                if kind in (drift.ELASTIC_IP, drift.ROUTE) and not self._may_repair(client, kind, end - self._now()):
+                    continue
                 client.ask(repair, end - self._now())
                 repaired.append(reason)
             except ApiError as error:
@@ -314,6 +320,12 @@ def build_scanner(settings: Settings) -> DriftScanner:
         )
         return "; ".join(each.with_kind for each in found)
 
+    def may_repair(client: Ec2, kind: str, timeout: float) -> bool:
+        from evernat.pacemaker import maintenance
+
+        is_managed = not maintenance.is_on(Service(settings.attribute_like("")[1:]).resource)
+        return is_managed and mode_of(settings).may_repair(settings, client, kind, timeout)
+
     own_check = why_unfit if settings.peer_ip else None
     dry_run = partial(mode_of(settings).dry_run_takeover, settings)
     allowed = settings.repair_drift or ()
@@ -328,4 +340,5 @@ def build_scanner(settings: Settings) -> DriftScanner:
         path_check,
         why_unfit=own_check,
         peer_ip=settings.ip_elsewhere,
+        may_repair=may_repair,
     )

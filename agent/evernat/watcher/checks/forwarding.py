@@ -30,7 +30,6 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
 
 
-FALLBACK_URL = "https://checkip.amazonaws.com"  # the server to test if the EC2 endpoint is unsuitable
 # With the standby's check, a second trace and the failover, these times must add up to less than a minute.
 INTERVAL_SECONDS = 5.0  # seconds between counter readings
 SILENT_SECONDS = 10.0  # time without a reply to any client that triggers a trace

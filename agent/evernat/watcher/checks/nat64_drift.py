@@ -10,7 +10,7 @@ from ipaddress import IPv6Network
 from _evernat_core import firewalls, nat64_vpc, routes
 from _evernat_core.drift import NETWORK_ACL, ROUTE, SECURITY_GROUPS, Finding
 from _evernat_core.routes import NAT64_PREFIX
-from evernat.resources.eip.association import nat64_route
+from evernat.resources.eip.routes import Route, write
 from evernat.watcher.checks.routed_subnets import RoutedSubnets
 
 TYPE_CHECKING = False
@@ -38,7 +38,7 @@ def route_findings(
         if name in expected.tables and target != expected.interface_id and (is_ours or not is_changing):
             state = f"points to {target}" if target else "is missing"
             text = f"the NAT64 route {NAT64_PREFIX} of {name} {state}, and should point to {expected.interface_id}"
-            yield Finding(ROUTE, text, nat64_route(name, expected.interface_id) if is_ours else None)
+            yield Finding(ROUTE, text, write(Route(name, NAT64_PREFIX), expected.interface_id) if is_ours else None)
 
 
 def firewall_findings(

@@ -14,7 +14,7 @@ import time
 from _evernat_core import firewalls, routes
 from _evernat_core.api import ApiError
 from evernat.aws import own_interface, resolver, session, vpc
-from evernat.aws.endpoint import address_of, ec2_endpoint, is_vpc_address
+from evernat.aws.endpoint import FALLBACK_URL, address_of, ec2_endpoint, is_vpc_address
 from evernat.aws.imds import Metadata, find_instance_id
 from evernat.egress import condition
 from evernat.kernel import netconfig
@@ -85,7 +85,7 @@ def _on_path(settings: Settings) -> str:
 def _reach_public_server(settings: Settings, source: str) -> tuple[str, int] | None:
     """Return the address and port at which the server of `evernat trace` responds. A VPC endpoint proves nothing."""
     with contextlib.suppress(OSError):
-        for url in (ec2_endpoint(settings.endpoint, settings.region), forwarding.FALLBACK_URL):
+        for url in (ec2_endpoint(settings.endpoint, settings.region), FALLBACK_URL):
             name, port = address_of(url)
             with resolver.connect(name, port, FIRST_CONNECT_SECONDS, source) as connection:
                 address = connection.getpeername()[0]

@@ -8,6 +8,7 @@ eni.py is the counterpart for a floating ENI, and select.py chooses between the 
 
 from __future__ import annotations
 
+import contextlib
 import time
 
 from evernat.util.deadline import Deadline
@@ -45,10 +46,13 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
     """Test a failover with DryRun. Raise ApiError if EC2 would refuse it or this node's own ENI is not attached.
 
     A missing permission for the tags or the NAT64 routes does not prevent a failover, so it is returned as a finding.
+    Neither does a deleted route table, which the active node reports. This also updates the routes' last known state.
     """
     from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
     from _evernat_core.drift import Finding
-    from evernat.resources.eip import dry_run
+    from evernat.aws import session
+    from evernat.aws.hedging import ApiHealth, HedgedEc2
+    from evernat.resources.eip import dry_run, routes
     from evernat.resources.eip.association import FOREIGN, OUTSIDE_CLUSTER_MESSAGE
     from evernat.resources.eip.client import Client
     from evernat.state import cutover
@@ -58,12 +62,17 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
     if settings.elastic_ip in cutover.pending():
         return []
     end = time.monotonic() + timeout
-    elastic_ip, tables = Client(client, str(settings.elastic_ip)), settings.route_tables or ()
+    pool = HedgedEc2(
+        client, lambda: session.ec2_client(settings.region, settings.endpoint), ApiHealth(), (timeout,) * 2
+    )
+    elastic_ip, tables = Client(pool, str(settings.elastic_ip)), settings.route_tables or []
     association = elastic_ip.describe(timeout)
+    with contextlib.suppress(ApiError):  # a failover does not depend on this read
+        tables = routes.existing_tables(elastic_ip.read_routes(tables, timeout / 4), tables)
     if association.location(settings.private_ip, settings.ip_elsewhere) == FOREIGN:
         raise ApiError("NotOurs", f"{association}: {OUTSIDE_CLUSTER_MESSAGE}")
     calls = dry_run.calls(association, str(settings.interface_id), settings.private_ip, tables)
-    refused = dry_run.refused(client, calls, end - time.monotonic())
+    refused = dry_run.refused(pool, calls, end - time.monotonic())
     fatal = [error.code for name, error in refused.items() if not name.startswith(dry_run.TAG_ACTION)]
     if fatal:
         raise ApiError(UNAUTHORIZED_CODE if UNAUTHORIZED_CODE in fatal else "Refused", dry_run.format_refusals(refused))
@@ -72,15 +81,36 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
     return [Finding(PERMISSIONS_KIND, problem) for problem in problems if problem]
 
 
+def may_repair(settings: Settings, client: Ec2, kind: str, timeout: float) -> bool:
+    """Return whether the drift check may write the Elastic IP or a route now. Raise ApiError.
+
+    Routes belong to the node that has the Elastic IP, which is either of them during a switchover.
+    """
+    from _evernat_core.drift import ELASTIC_IP
+    from evernat.resources.eip.client import Client
+    from evernat.state.flags import HELD, LEAVING, Flag
+
+    seen = Client(client, str(settings.elastic_ip)).describe(timeout)
+    if Flag(settings.service_id, LEAVING).is_set() or is_locked(str(settings.service_id)):
+        return False
+    if kind == ELASTIC_IP:
+        return not seen.association_id
+    return seen.leads_to(str(settings.interface_id), settings.private_ip) and Flag(settings.service_id, HELD).is_set()
+
+
 def build_components(call: Call) -> tuple[Follower, Claims, DualActive | None]:
     """Build the replication follower and the components needed because both nodes can briefly be active at once."""
+    from _evernat_core.drift import ROUTE
     from evernat.replication.follower import MultiServiceFollower
     from evernat.resources.eip import mirror
+    from evernat.state.flags import PEER_ENI, REPAIRS_ROUTES, Flag
     from evernat.watcher.partition.claims import Claims
     from evernat.watcher.partition.dual_active import DualActive
     from evernat.watcher.partition.eip_witness import Witness
 
     settings = call.settings
+    Flag(settings.service_id, PEER_ENI).set(settings.peer_interface_id or "")
+    Flag(settings.service_id, REPAIRS_ROUTES).set_if(ROUTE in (settings.repair_drift or ()))
 
     def is_starting() -> bool:
         return is_locked(settings.service_id)

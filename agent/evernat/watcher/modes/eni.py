@@ -37,6 +37,11 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
     return []
 
 
+def may_repair(settings: Settings, client: Ec2, kind: str, timeout: float) -> bool:
+    """Return True: the Elastic IP and the routes point to the floating ENI, whichever node has it."""
+    return True
+
+
 def build_components(call: Call) -> tuple[Follower, None, None]:
     """Build the Follower, which keeps the standby's copy of the conntrack table complete.
 

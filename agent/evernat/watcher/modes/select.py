@@ -19,6 +19,7 @@ def mode_of(settings: Settings) -> ModuleType:
 
     is_here: return whether this node is active.
     dry_run_takeover: check that EC2 would allow a failover to this node.
+    may_repair: return whether the drift check may write the Elastic IP or a route now.
     build_components: create the parts of the daemon that depend on the failover method.
     """
     if settings.peer_ip:  # set only with Elastic IP failover

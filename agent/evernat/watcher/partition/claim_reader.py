@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from evernat.resources.eip.renewals import PATIENCE_SECONDS, Renewals
 from evernat.watcher.decision import CLAIMED, UNKNOWN
 from evernat.watcher.partition.contact import ROUND_JITTER_SECONDS
 from evernat.watcher.partition.queries import Queries
@@ -23,13 +24,19 @@ EXPIRY_POLL_SECONDS = 0.3  # time between queries as a claim expires; EC2's cloc
 # While EC2 is throttling or unavailable, the active node needs longer to write its claim. After an error, the standby
 # therefore confirms the absence of a claim with this many extra queries, this far apart.
 CONFIRMATIONS, CONFIRM_SECONDS = 2, 0.8
+PEEK_SECONDS = 3.0  # time between plain reads, which begin once a fresh reading is this late
+# While no node can write its lease, partitioned nodes take the Elastic IP from each other. They slow down each time.
+PATIENCE_FACTOR, MAX_PATIENCE_SECONDS = 4, 600.0
 
 
 class ClaimReader:
-    """The standby's view of the claim during one loss of contact. `tick()` never blocks."""
+    """The standby's view of the claim during one loss of contact. `tick()` never blocks.
+
+    losses: how often the peer has taken the Elastic IP from this node since they lost contact.
+    """
 
     def __init__(
-        self, witness: Witness, contact: Contact, is_starting: Callable[[], bool], log: Log, now: float
+        self, witness: Witness, contact: Contact, is_starting: Callable[[], bool], log: Log, now: float, losses: int = 0
     ) -> None:
         self._witness = witness
         self._contact = contact
@@ -39,14 +46,25 @@ class ClaimReader:
         self._is_claimed: bool | None = None
         self._had_errors = False
         self._confirmations_left = 0
+        self._patience = min(MAX_PATIENCE_SECONDS, PATIENCE_SECONDS * PATIENCE_FACTOR ** max(0, min(losses, 9) - 1))
+        self._renewals = Renewals(self._patience)
+        self._peeks: Queries[str] = Queries("claim", None)  # the same errors are logged for the readings
+        self._peek_due = self._due + PEEK_SECONDS
 
     @property
     def is_unclaimed(self) -> bool:
         """Whether EC2 has shown that the peer has no claim."""
         return self._is_claimed is False
 
+    @property
+    def is_unrenewed(self) -> bool:
+        """Whether plain reads have shown that instead, because no reading was fresh."""
+        return self._renewals.have_ended
+
     def obstacle(self) -> str:
         """Return CLAIMED or UNKNOWN if this node must not take the Elastic IP, otherwise ""."""
+        if self.is_unrenewed:
+            return ""
         if self._is_claimed is None:
             return "" if self._contact.silent_since is None else UNKNOWN  # for a peer that replies, a start checks
         return CLAIMED if self._is_claimed else ""
@@ -61,9 +79,23 @@ class ClaimReader:
             if outcome.had_errors:
                 self._require_confirmations()
             self._record(max(outcome.seconds_left, unreliable_until - self._queries.began_at), now)
+            if outcome.seconds_left > 0 or self.is_unclaimed:
+                self._peek_due = self._due + PEEK_SECONDS
+            if outcome.seconds_left > 0:
+                self._renewals = Renewals(self._patience)
+        self._peek(now)
         if self._queries.is_idle and now >= self._due and not self._is_starting():  # a start makes its own query
             self._due = now + min(MAX_QUERY_SECONDS, max(MIN_QUERY_SECONDS, self._contact.silent_for(now) / 10))
             self._queries.begin(self._witness.read_claim, now)
+
+    def _peek(self, now: float) -> None:
+        """Watch for renewals, so that lagging reads or a failing tag API cannot prevent a failover."""
+        claim = self._peeks.take()
+        if isinstance(claim, str):
+            self._renewals.record(claim, now)
+        if self._peeks.is_idle and now >= self._peek_due:
+            self._peek_due = now + PEEK_SECONDS
+            self._peeks.begin(self._witness.peek_claim, now)
 
     def _record(self, seconds_left: float, now: float) -> None:
         if seconds_left > 0:

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING
 
 from evernat.pacemaker import membership
 from evernat.resources.eip.association import HERE, WITH_PEER
-from evernat.state.flags import HELD, PEER_UP, UNCLAIMED, Flag
+from evernat.state.flags import HELD, PEER_UP, UNCLAIMED, UNRENEWED, Flag
 from evernat.watcher.partition.claim_reader import ClaimReader
 from evernat.watcher.partition.claim_writer import RENEW_SECONDS, ClaimWriter
 from evernat.watcher.partition.contact import SUSPECT_SECONDS, Contact
@@ -65,7 +65,7 @@ class Claims:
         self._now = now
         self._hosts = settings.hosts or []
         self._held, self._peer_up = Flag(settings.service_id, HELD), Flag(settings.service_id, PEER_UP)
-        self._unclaimed = Flag(settings.service_id, UNCLAIMED)
+        self._unclaimed, self._unrenewed = Flag(settings.service_id, UNCLAIMED), Flag(settings.service_id, UNRENEWED)
         self.is_holder = self._held.is_set()
         self._contact = Contact(lambda: membership.are_members(self._hosts), now())
         self._ownership = Ownership()
@@ -74,7 +74,9 @@ class Claims:
         self._reconciler: Reconciler | None = None  # on the active node
         self._is_first_round = True
         self._is_peer_up: bool | None = None
-        self._is_unclaimed: bool | None = None
+        self._published: tuple[bool, bool] | None = None  # the values of these two flags
+        self._situation = False, False  # whether the contact is lost, and whether both nodes are active
+        self._losses = 0  # how often the peer has taken the Elastic IP since the last contact
         self._peer_only_since = now()  # since when the peer has been the only active node
         self._in_contact_at = now()
         self._active_at = -math.inf  # when either node was last active
@@ -95,7 +97,7 @@ class Claims:
         self._publish_peer_up(here or answers, now)
         self._ownership.record_contact(self._contact, now)
         if self._contact.is_intact and not self._contact.was_paused:
-            self._in_contact_at = now
+            self._in_contact_at, self._losses = now, 0
         if here:
             self._tick_active(answers, drifted, now)
         else:
@@ -144,19 +146,14 @@ class Claims:
 
     def _publish_unclaimed(self) -> None:
         """Flag that the peer has no claim. A start then skips its own consistent read."""
-        is_unclaimed = self._reader is not None and self._reader.is_unclaimed
-        if is_unclaimed != self._is_unclaimed:
-            self._is_unclaimed = is_unclaimed
-            if is_unclaimed:
-                self._unclaimed.set()
-            else:
-                self._unclaimed.clear()
+        found = (False, False) if self._reader is None else (self._reader.is_unclaimed, self._reader.is_unrenewed)
+        if found != self._published:
+            self._published = found
+            self._unclaimed.set_if(found[0])
+            self._unrenewed.set_if(found[1])
 
     def _set_holder(self, is_holder: bool) -> None:
-        if is_holder:
-            self._held.set()
-        else:
-            self._held.clear()
+        self._held.set_if(is_holder)
         self.is_holder = self._held.is_set()
 
     def _tick_standby(self, answers: bool, now: float) -> None:
@@ -166,7 +163,9 @@ class Claims:
         if self.is_holder or self._contact.is_intact or self._contact.was_paused:
             self._reader = None
         if not self.is_holder and not self._contact.is_intact:
-            self._reader = self._reader or ClaimReader(self._witness, self._contact, self._is_starting, self._log, now)
+            self._reader = self._reader or ClaimReader(
+                self._witness, self._contact, self._is_starting, self._log, now, self._losses
+            )
             if not answers:
                 self._reader.tick(self._writer.written_at + OVERWRITE_SECONDS, now)
 
@@ -181,6 +180,7 @@ class Claims:
             return
         self._set_holder(location == HERE)
         if location == WITH_PEER:
+            self._losses += not self._ownership.is_lost
             self._ownership.lose()
         else:
             self._ownership.confirm(now)
@@ -199,6 +199,10 @@ class Claims:
             or both_active != self._both_active
         )
         may_need_claim = self._ownership.is_lost and self._contact.silent_since == now  # the address may be back
+        situation = self._contact.lost_at == now, both_active
+        if situation != self._situation:
+            self._situation = situation
+            self._witness.record_disturbance()
         if self._contact.was_paused:
             reconciler.discard_check(now)
         elif has_changed or may_need_claim:

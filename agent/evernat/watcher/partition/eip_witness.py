@@ -3,7 +3,7 @@
 """The watcher's EC2 calls about an Elastic IP: write and read its lease ("claim"), and reconcile it and its routes.
 
 EC2 reads are eventually consistent and can be seconds out of date. A claim is therefore read after a marker tag has
-appeared, and ownership is confirmed by a write.
+appeared, and ownership is confirmed by a write. In maintenance mode, nothing but the tags is written.
 """
 
 from __future__ import annotations
@@ -15,13 +15,21 @@ from typing import TYPE_CHECKING, NamedTuple
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from evernat.aws.hedging import HEDGE_SECONDS, ApiHealth
 from evernat.aws.imds import Metadata, find_instance_id
-from evernat.resources.eip.association import DEFAULT_ROUTE_CIDR, FOREIGN, HERE, NAT64_PREFIX, UNASSOCIATED, WITH_PEER
+from evernat.pacemaker import maintenance
+from evernat.resources.eip import routes
+from evernat.resources.eip.association import FOREIGN, HERE, UNASSOCIATED, WITH_PEER
 from evernat.resources.eip.claim_tags import UNMARKED_SECONDS
-from evernat.resources.eip.client import CALL_SECONDS, ROUTE_SECONDS
+from evernat.resources.eip.client import CALL_SECONDS, ROUTE_SECONDS, retry_delay
+from evernat.resources.eip.confirmation import Confirmation
 from evernat.resources.eip.dependencies import connect
+from evernat.resources.eip.last_known import LastKnown
+from evernat.resources.eip.routes import DEFAULT_ROUTE_CIDR, NAT64_PREFIX, Route
 from evernat.state import nat64
+from evernat.util import parallel
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from evernat.resources.eip.association import Association
     from evernat.resources.eip.client import Client
     from evernat.util.log import Log
@@ -31,8 +39,9 @@ if TYPE_CHECKING:
 METADATA_SECONDS = 3.0  # timeout for reading the instance ID
 # An unanswered claim is repeated sooner than other calls: before the peer reads it, and before the last one expires.
 CLAIM_HEDGE_SECONDS = (0.5, 4.0)
+PEEK_HEDGE_SECONDS = (5.0, 5.0)  # a plain read of the claim is not urgent
 UNHEDGED_SECONDS = (CALL_SECONDS, CALL_SECONDS)  # a late copy of a withdrawal could erase a newer claim
-TABLE_GONE_CODE = "InvalidRouteTableID.NotFound"
+CONCURRENT_ROUTES = 32  # EC2 accepts a burst of 50 calls
 
 
 class ClaimReading(NamedTuple):
@@ -50,6 +59,12 @@ class Witness:
         self._log = log
         self._interface_id, self._peer_ip = str(settings.interface_id), str(settings.peer_ip)
         self._health = ApiHealth()
+        self._confirmation = Confirmation(self._interface_id, settings.private_ip)
+        self._last_known = LastKnown(str(settings.elastic_ip))
+
+    def record_disturbance(self) -> None:
+        """Require a write for the next confirmation of the Elastic IP. Never blocks."""
+        self._confirmation.invalidate()
 
     def claim(self, seconds: float) -> None:
         """Claim the Elastic IP for `seconds`, to show the peer that this node is active. 0 withdraws the claim."""
@@ -62,10 +77,14 @@ class Witness:
         then = client.now() - (time.monotonic() - began)
         return ClaimReading(seen.claimed_for(instance_id, self._peer_ip, then), self._health.errors > errors)
 
+    def peek_claim(self) -> str:
+        """Return the claim tag from a read of unknown age. Its errors do not count against `read_claim`."""
+        return self._connect(PEEK_HEDGE_SECONDS, ApiHealth()).describe(CALL_SECONDS).claim
+
     def reconcile_address(self, unconfirmed: bool, may_reclaim: bool) -> str:
         """Return the location of the Elastic IP (see association.py), after taking it back if `may_reclaim` is set.
 
-        A stale read must neither stop a service nor confirm its ownership, so `Client.keep` decides.
+        A stale read must neither stop a service nor confirm its ownership, so `Confirmation` decides.
         """
         client, private_ip = self._connect(), self._settings.private_ip
         seen = client.call_with_retries(client.describe)
@@ -74,58 +93,74 @@ class Witness:
             return location
         if location == UNASSOCIATED and (not may_reclaim or client.is_replaced(self._interface_id, private_ip)):
             return location
-        if not client.keep(self._interface_id, private_ip):
+        if self._confirmation.needs_write(seen) and self._is_in_maintenance():
+            return location
+        if not self._confirmation.is_here(client, seen):
             return WITH_PEER
         if location == UNASSOCIATED:
             self._log("notice", action="reconcile", step="associate", interface=self._interface_id, address=private_ip)
         return HERE
 
-    def reconcile_routes(self, is_first_pass: bool) -> bool:
-        """Point the routes that lead to the peer at this node. Return False if the Elastic IP has moved away.
+    def reconcile_routes(self) -> bool:
+        """Point the routes that lead to the peer at this node. Return False if this node may not write them.
 
-        is_first_pass: no pass has completed since this node became active.
+        If they cannot be found, as with the CIB or IAM role of an earlier release, repeat the move's failed writes.
         """
-        client, errors, confirmed_at = self._connect(), [], None
-        for table, destination in self._routes_to_repoint(client, is_first_pass):
+        client, tables, peer_id = self._connect(), self._settings.route_tables or [], self._settings.peer_interface_id
+        unrouted = [route for route in self._last_known.unrouted() if route.table in tables]
+        if not peer_id:
+            return self._repoint_all(client, unrouted)
+        try:
+            targets = client.read_routes(tables)
+        except ApiError as error:
+            is_done = self._repoint_all(client, unrouted)
+            if error.code != UNAUTHORIZED_CODE or self._settings.checks_drift:  # that check needs the same read
+                raise
+            return is_done
+        destinations = (DEFAULT_ROUTE_CIDR, NAT64_PREFIX) if nat64.is_on() else (DEFAULT_ROUTE_CIDR,)
+        return self._repoint_all(
+            client, [route for each in destinations for route in routes.leading_to(targets, tables, each, [peer_id])]
+        )
+
+    def _repoint_all(self, client: Client, wanted: Sequence[Route]) -> bool:
+        if wanted and self._is_in_maintenance():
+            return False
+        left, errors, confirmed_at = [*wanted], [], None
+        for batch in parallel.batches(wanted, CONCURRENT_ROUTES):
             if confirmed_at is None or time.monotonic() - confirmed_at > ROUTE_SECONDS:
-                if not client.keep(self._interface_id, self._settings.private_ip):
+                if self.reconcile_address(unconfirmed=True, may_reclaim=False) != HERE:
                     return False
                 confirmed_at = time.monotonic()
             try:
-                self._repoint(client, table, destination)
+                parallel.for_each(partial(self._repoint, client, left), batch)
             except ApiError as error:  # one table must not block the others
-                if error.code != TABLE_GONE_CODE:
-                    errors.append(error)
+                errors.append(error)
+        self._last_known.set_unrouted(left)
         if errors:
             raise errors[0]
         return True
 
-    def _repoint(self, client: Client, table: str, destination: str) -> None:
-        is_nat64 = destination == NAT64_PREFIX
-        put = partial(client.put_nat64_route if is_nat64 else client.put_route, table, self._interface_id)
-        client.call_with_retries(put, self._health.overdue_after(ROUTE_SECONDS))
-        fields = {"destination": destination} if is_nat64 else {}
-        self._log("notice", action="reconcile", step="route", table=table, **fields, interface=self._interface_id)
+    def _repoint(self, client: Client, left: list[Route], route: Route) -> None:
+        """Write a route, and remove it from `left`. The more are left, the less often each is retried."""
+        try:
+            client.call_with_retries(
+                partial(client.put_route, route, self._interface_id),
+                self._health.overdue_after(ROUTE_SECONDS),
+                lambda times, rng: retry_delay(times, rng) * max(1.0, len(left) / 2),
+            )
+        except ApiError as error:
+            if not routes.is_gone(error):
+                raise
+        else:
+            self._log("notice", action="reconcile", step="route", **route.log_fields, interface=self._interface_id)
+        left.remove(route)
 
-    def _routes_to_repoint(self, client: Client, is_first_pass: bool) -> list[tuple[str, str]]:
-        """Return the table and destination of each client route that leads to the peer, the default routes first.
+    def _is_in_maintenance(self) -> bool:
+        return maintenance.is_on(self._settings.attribute_like("eip"))
 
-        The CIB and IAM role of an earlier release may not allow finding them. Then repeat the start's IPv4 writes once.
-        """
-        tables, peer_interface_id = self._settings.route_tables or [], self._settings.peer_interface_id
-        destinations = (DEFAULT_ROUTE_CIDR, NAT64_PREFIX) if nat64.is_on() else (DEFAULT_ROUTE_CIDR,)
-        if tables and peer_interface_id:
-            try:
-                found = client.routes_to([peer_interface_id], tables)
-                return [(table, each) for each in destinations for table in tables if (table, each) in found]
-            except ApiError as error:
-                if error.code != UNAUTHORIZED_CODE or self._settings.checks_drift:  # that check needs the same read
-                    raise
-        return [(table, DEFAULT_ROUTE_CIDR) for table in tables if is_first_pass]
-
-    def _connect(self, delays: tuple[float, float] = HEDGE_SECONDS) -> Client:
+    def _connect(self, delays: tuple[float, float] = HEDGE_SECONDS, health: ApiHealth | None = None) -> Client:
         settings = self._settings
-        return connect(settings.region, settings.endpoint, str(settings.elastic_ip), self._health, delays)
+        return connect(settings.region, settings.endpoint, str(settings.elastic_ip), health or self._health, delays)
 
 
 def _instance_id() -> str:

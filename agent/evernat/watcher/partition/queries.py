@@ -22,7 +22,7 @@ MIN_RETRY_SECONDS, MAX_RETRY_SECONDS = 0.1, 1.0  # backoff after errors
 class Queries(Generic[Result]):
     """One background query at a time. Only the first of consecutive errors is logged, with `action` as a field."""
 
-    def __init__(self, action: str, log: Log) -> None:
+    def __init__(self, action: str, log: Log | None) -> None:
         self.began_at = -math.inf
         self.errors = 0
         self._action = action
@@ -47,7 +47,7 @@ class Queries(Generic[Result]):
         """Return the outcome once, or None if there is none yet."""
         outcome = self._background.take(True)
         if isinstance(outcome, Exception):
-            if not self.errors:
+            if not self.errors and self._log is not None:
                 self._log("warning", action=self._action, reason=f"{type(outcome).__name__}: {outcome}")
             self.errors += 1
         elif outcome is not None:

@@ -52,7 +52,7 @@ class Reconciler:
         self._due, self._interval = now, MIN_PASS_SECONDS
         self._reclaim_until = self._unsettled_until = now + (SETTLE_SECONDS if is_new else 0.0)
         self._completed_at = -math.inf  # when the latest complete pass began
-        self._is_first_pass = is_new  # the start may not have written all routes
+        witness.record_disturbance()
 
     def check_now(self, now: float) -> None:
         """Begin a new series of passes."""
@@ -66,6 +66,7 @@ class Reconciler:
     def discard_check(self, now: float) -> None:
         """Replace a running check, whose result is out of date."""
         self._addresses.abandon()
+        self._witness.record_disturbance()
         self.check_now(now)
 
     def tick(self, unconfirmed: bool, both_active: bool, now: float) -> str | None:
@@ -97,8 +98,7 @@ class Reconciler:
         if location not in (HERE, WITH_PEER):  # an operator's change, which the drift check reports
             self._completed_at = self.checked_at
         elif location == HERE and not both_active and self._routes.is_idle:
-            is_first_pass = self._is_first_pass
-            self._routes.begin(lambda: self._witness.reconcile_routes(is_first_pass), self.checked_at)
+            self._routes.begin(self._witness.reconcile_routes, self.checked_at)
         return location
 
     def _collect_routes(self, now: float) -> None:
@@ -106,4 +106,4 @@ class Reconciler:
         if isinstance(outcome, Exception):
             self._due = min(self._due, now + self._routes.retry_delay(MAX_PASS_SECONDS))
         elif outcome:
-            self._completed_at, self._is_first_pass = self._routes.began_at, False
+            self._completed_at = self._routes.began_at

@@ -269,7 +269,7 @@ def test_the_request_lasts_until_the_new_host_alone_has_it_and_no_longer(monkeyp
     moves.record({"at": 1.0, "phases": {"routes": 9.0}})
     move._switch_over(made, Deadline(600.0))
     done = [each[0] for each in steps.mock_calls]
-    assert done[-4:] == ["begin", "parse", "Request().end", "DowntimeMeter().join"]
+    assert done[-6:] == ["begin", "parse", "Request().end", "DowntimeMeter().join", "begin", "begin"]
     assert (done.count("parse"), done.count("sleep"), made.is_lost) == (4, 3, False)
     data = made.as_data()
     assert (data["holder"], data["without_nat"], data["phases"]) == ("nat-b", 1.3, {"routes": 0.5})
@@ -322,6 +322,28 @@ def test_a_failed_switchover_is_reported_with_the_targets_reason(pacemaker: Path
     made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
     move._switch_over(made, Deadline(60.0))
     assert (made.holder, made.failed) == ("nat-a", "Unavailable")
+
+
+@pytest.mark.parametrize(
+    ("holder", "report", "code", "text"),
+    [
+        ("nat-b", {}, 0, "to nat-b. A node was active throughout."),
+        ("nat-b", {"remark": "nothing was verified"}, 0, "to nat-b, but nothing was verified."),
+        ("nat-b", {"refusal": "a route did not move"}, 1, "but a route did not move. The rollback failed."),
+        ("nat-a", {"outage": "21"}, 1, "Downtime was 21.0 s."),
+    ],
+)
+def test_the_result_includes_the_targets_report(monkeypatch, holder, report, code, text):
+    after = seen_in_zones()[0].cluster
+    after.holder = holder
+    monkeypatch.setattr(move, "_wait", lambda service, is_over, deadline: after)
+    monkeypatch.setattr(move, "_attribute", lambda made, name, option="": report.get(name, ""))
+    monkeypatch.setattr(move, "Request", Mock())
+    monkeypatch.setattr(move, "DowntimeMeter", lambda settings: Mock(without_nat=0.0))
+    made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
+    move._switch_over(made, Deadline(60.0))
+    assert move.exit_code([made], checks=False) == code
+    assert text in move._describe_result(made)
 
 
 def test_it_ends_in_time(pacemaker: Path) -> None:
@@ -471,7 +493,7 @@ def test_pacemaker_forgets_a_failed_move_of_a_service(pacemaker: Path) -> None:
     made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
     move._switch_over(made, Deadline(60.0))
     assert (made.holder, made.failed) == ("nat-a", "EC2 refused")
-    assert (pacemaker / "asked").read_text().splitlines()[-1] == "crm_resource --refresh --resource eip-nat-a"
+    assert (pacemaker / "asked").read_text().splitlines()[-2] == "crm_resource --refresh --resource eip-nat-a"
 
 
 @pytest.mark.parametrize(

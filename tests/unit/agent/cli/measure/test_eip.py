@@ -7,7 +7,6 @@ from __future__ import annotations
 import json
 import platform
 import signal
-import socket
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -23,6 +22,7 @@ from evernat.cli.measure.eip import STEP_DESCRIPTIONS, Measurement
 from evernat.kernel.netconfig import HostError
 from evernat.pacemaker.names import Service
 from evernat.resources.eip.association import Association
+from evernat.resources.eip.routes import ACTIVE, Route, Target
 
 OURS = {"interface_id": "eni-1", "private_ip": "10.0.1.20"}
 SETTINGS = SimpleNamespace(
@@ -42,6 +42,7 @@ class Aws:
         self.flowed = True
         self.errors: list[ApiError] = []
         self.routes: list[str] = []
+        self.bypassed: list[str] = []
         self.rehearsed: list[str] = []
         self.ec2 = SimpleNamespace(
             dry_run=Mock(side_effect=lambda call, timeout: self.rehearsed.append(call["Action"]))
@@ -73,10 +74,13 @@ class Aws:
         self._change({"interface_id": interface_id, "private_ip": private_ip})
         return f"eipassoc-{self.number}"
 
-    def put_route(self, table: str, interface_id: str, timeout: float) -> None:
+    def read_routes(self, tables, timeout):
+        return {Route(table): Target(ACTIVE, "" if table in self.bypassed else "eni-1") for table in tables}
+
+    def put_route(self, route: Route, interface_id: str, timeout: float) -> None:
         assert interface_id == "eni-1"
         self._call()
-        self.routes.append(table)
+        self.routes.append(route.table)
 
     def flows(self) -> bool:
         """A packet that gets no answer costs some time."""
@@ -111,6 +115,12 @@ def test_a_run_finds_out_what_ec2_takes(aws: Aws, subject: Measurement) -> None:
     assert aws.routes == SETTINGS.route_tables
 
 
+def test_a_route_to_a_gateway_stays(aws, subject):
+    aws.bypassed = ["rtb-1"]
+    subject.move_off_and_on()
+    assert aws.routes == ["rtb-2"]
+
+
 def test_without_interrupt_ec2_is_only_asked_whether_it_would(aws: Aws, subject: Measurement) -> None:
     subject.dry_run()
     assert aws.rehearsed == ["DisassociateAddress", "AssociateAddress", "ReplaceRoute", "ReplaceRoute"]
@@ -127,7 +137,7 @@ def test_what_an_error_has_interrupted_is_put_back(aws: Aws, subject: Measuremen
     aws.holder = {}
     aws.errors = [ApiError("Unavailable", "not now"), ApiError("RequestLimitExceeded", "nor now")]
     subject.bring_back()
-    assert (aws.holder, aws.routes) == (OURS, SETTINGS.route_tables)
+    assert (aws.holder, aws.routes) == (OURS, [])
     aws.errors = [ApiError("UnauthorizedOperation", "no")] * 1000
     with pytest.raises(ApiError):
         subject.bring_back()
@@ -155,7 +165,7 @@ def test_packets_that_do_not_come_back_end_the_run_and_the_elastic_ip_stays(aws:
     with pytest.raises(Refused, match="no packet came back within 120 s"):
         subject.move_off_and_on()
     subject.bring_back()
-    assert (aws.holder, aws.number, aws.routes) == (OURS, 2, SETTINGS.route_tables)
+    assert (aws.holder, aws.number, aws.routes) == (OURS, 2, [])
 
 
 @pytest.fixture
@@ -255,20 +265,20 @@ def test_the_table_has_the_median_the_p95_and_the_worst() -> None:
 
 def test_packets_flow_if_ec2_is_reached_from_the_services_address(monkeypatch: pytest.MonkeyPatch) -> None:
     connect = Mock(side_effect=[Mock(), TimeoutError])
-    monkeypatch.setattr(socket, "create_connection", connect)
+    monkeypatch.setattr(eip.resolver, "connect", connect)
     monkeypatch.setattr(eip.session, "ec2_client", lambda region, endpoint: endpoint)
     monkeypatch.setattr(eip, "Metadata", lambda: Mock(**{"item.return_value": "t3.small"}))
     made = Measurement("nat-a", Mock(**OURS, endpoint="https://ec2.example"))
     assert (made.client.ec2, made.instance_type) == ("https://ec2.example", "t3.small")
     assert (made._flows(), made._flows()) == (True, False)
-    assert connect.call_args.args[::2] == (("ec2.example", 443), ("10.0.1.20", 0))
+    assert connect.call_args.args == ("ec2.example", 443, eip.CONNECT_SECONDS, "10.0.1.20")
 
 
 def test_without_an_endpoint_the_regions_own_is_asked(monkeypatch: pytest.MonkeyPatch) -> None:
     connect, client = Mock(), Mock()
-    monkeypatch.setattr(socket, "create_connection", connect)
+    monkeypatch.setattr(eip.resolver, "connect", connect)
     monkeypatch.setattr(eip.session, "ec2_client", client)
     monkeypatch.setattr(eip, "Metadata", Mock())
     Measurement("nat-a", Mock(**vars(SETTINGS), endpoint=None))._flows()
     client.assert_called_once_with("eu-west-1", None)
-    assert connect.call_args.args[:2] == (("ec2.eu-west-1.amazonaws.com", 443), eip.CONNECT_SECONDS)
+    assert connect.call_args.args[:2] == ("ec2.eu-west-1.amazonaws.com", 443)

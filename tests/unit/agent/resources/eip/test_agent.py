@@ -124,7 +124,7 @@ def test_a_start_asks_the_other_host_and_ec2_while_it_is_loaded(monkeypatch: pyt
 
 
 def test_each_half_of_a_planned_move_has_its_action(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
-    monkeypatch.setattr(migrate.rollback, "prepare", Mock())
+    monkeypatch.setattr("evernat.resources.eip.rollback.prepare", Mock())
     monkeypatch.setattr(migrate, "migrate_to", lambda call: "gives")
     monkeypatch.setattr(migrate, "migrate_from", lambda call: "takes")
     assert (agent.migrate_to(call), agent.migrate_from(call)) == ("gives", "takes")
@@ -181,6 +181,7 @@ def test_the_watcher_follows_the_services_own_replica_and_gives_way_to_a_start(
     made = Mock()
     monkeypatch.setattr(follower, "MultiServiceFollower", made)
     call.settings.elastic_ip, call.settings.link = EIP, 2
+    call.settings.peer_interface_id = call.settings.repair_drift = None
     monkeypatch.setattr("evernat.watcher.partition.claims.Claims", lambda *arguments: arguments[2])
     is_starting: Any = eip.build_components(call)[1]
     *named, alone = made.call_args.args
@@ -193,6 +194,7 @@ def test_the_watcher_follows_the_services_own_replica_and_gives_way_to_a_start(
 
 def test_the_watcher_mirrors_the_packets_of_its_own_service(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
     call.settings.elastic_ip = EIP
+    call.settings.peer_interface_id = call.settings.repair_drift = None
     monkeypatch.setattr("evernat.watcher.partition.claims.Claims", lambda settings, witness, is_starting, log: log)
     monkeypatch.setattr("evernat.watcher.partition.dual_active.DualActive", lambda mirror, log: (mirror(True), log))
     monkeypatch.setattr(mirror, "mirror", lambda mark, begins: (mark, begins))

@@ -13,13 +13,14 @@ import pytest
 # Where ansible-test runs this, conftest.py makes the agents' library known.
 from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock  # isort: skip
 
-from stale_ec2 import EIP, A, StaleEc2
+from stale_ec2 import EIP, PLACES, A, B, StaleEc2
 
 from _evernat_core import api
 from _evernat_core.api import ApiError
 from evernat.resources.eip import claim_tags, client
 from evernat.resources.eip.association import Association
 from evernat.resources.eip.client import Client, eager_retry_delay
+from evernat.resources.eip.routes import Route
 
 ANSWER = "<r><associationId>eipassoc-2</associationId><addressesSet><item/></addressesSet></r>"
 TO_OWN = {"AllocationId": "eipalloc-1", "NetworkInterfaceId": "eni-1", "PrivateIpAddress": "10.0.1.20"}
@@ -36,7 +37,7 @@ NO_CLAIM = {"ResourceId.1": "eipalloc-1", "Tag.1.Key": "evernat:serves", "Tag.1.
         ("associate", ["eni-1", "10.0.1.20", 3.0], "AssociateAddress", {**TO_OWN, "AllowReassociation": "false"}),
         ("associate", ["eni-1", "10.0.1.20", 3.0, True], "AssociateAddress", {**TO_OWN, "AllowReassociation": "true"}),
         ("keep", ["eni-1", "10.0.1.20", 3.0], "AssociateAddress", {**TO_OWN, "AllowReassociation": "false"}),
-        ("put_route", ["rtb-1", "eni-1", 3.0], "ReplaceRoute", ROUTE),
+        ("put_route", [Route("rtb-1"), "eni-1", 3.0], "ReplaceRoute", ROUTE),
         ("claim", ["i-1", 0], "CreateTags", NO_CLAIM),
     ],
 )
@@ -99,5 +100,24 @@ def test_a_claim_by_a_wrong_clock_is_written_again_by_ec2s(clock: VirtualClock) 
 
 def test_a_route_that_is_missing_is_made_in_the_time_that_is_left(clock: VirtualClock) -> None:
     ec2 = Mock(**{"ask.side_effect": [ApiError("InvalidParameterValue", "There is no route defined"), None]})
-    Client(ec2, EIP).put_route("rtb-1", "eni-1", 3.0)
+    Client(ec2, EIP).put_route(Route("rtb-1"), "eni-1", 3.0)
     assert ec2.ask.call_args.args == ({"Action": "CreateRoute", **ROUTE}, 3.0)
+
+
+@pytest.mark.parametrize("message", ["already associated with associate-id eipassoc-2.", "already associated"])
+@pytest.mark.parametrize(("before", "holder"), [(A, B), (B, A)])
+def test_a_rejected_association_is_resolved_by_a_fresh_read(clock, message, before, holder):
+    ec2 = StaleEc2(clock, 2.0, before)
+    clock.sleep(10)
+    ec2.lead_to(*PLACES[holder])
+    ec2.AssociateAddress = Mock(side_effect=ApiError("Resource.AlreadyAssociated", message))
+    assert Client(ec2, EIP).keep(*PLACES[A]) == (holder == A)
+    assert ec2.calls.count("AssociateAddress") == 1
+
+
+def test_a_rejection_that_names_this_nodes_own_association_needs_no_read(clock):
+    ec2 = StaleEc2(clock, 60.0, "")
+    own = Client(ec2, EIP).associate(*PLACES[A], 1.0)
+    ec2.AssociateAddress = Mock(side_effect=ApiError("Resource.AlreadyAssociated", f"associate-id {own}"))
+    assert Client(ec2, EIP).keep(*PLACES[A])
+    assert "DescribeAddresses" not in ec2.calls

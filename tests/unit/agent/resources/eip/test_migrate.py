@@ -14,7 +14,6 @@ import pytest
 
 # Where ansible-test runs this, conftest.py makes the agents' library known.
 from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  # isort: skip
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock  # isort: skip
 
 
 from _evernat_core.api import ApiError
@@ -28,7 +27,6 @@ from evernat.util.deadline import Deadline
 
 from .test_mover import EIP, PARAMETERS, PEER
 
-WAIT_FOR_EFFECT = migrate._wait_for_effect
 MOVE = [
     "both hosts get the clients' packets",
     "prepare the link",
@@ -39,7 +37,7 @@ MOVE = [
     "commit the remaining connections",
     "only this host gets them",
 ]
-UNDONE = ["give the service's address up", "publish the reason"]
+UNDONE = ["give the service's address up", "publish"]
 
 
 class Bench:
@@ -52,9 +50,11 @@ class Bench:
         monkeypatch.setattr(failed_starts, "COUNT_FILE", f"{tmp_path}/{{}}.starts")
         monkeypatch.setattr(cleanup, "SOURCE_NODE_FILE", f"{tmp_path}/{{}}.moved")
         monkeypatch.setattr(migrate, "Lock", lambda *_unused: nullcontext())
-        self.mover = SimpleNamespace(check_planned=Mock(), confirm_planned=Mock(), take_planned=self._take)
-        monkeypatch.setattr(migrate, "EipMover", lambda call, tools: self.mover)
-        monkeypatch.setattr(migrate.rollback, "publish_reason", self._step(UNDONE[1]))
+        self.mover = SimpleNamespace(check=Mock(), switch_over=self._take)
+        monkeypatch.setattr(migrate, "PlannedMover", lambda call, tools: self.mover)
+        monkeypatch.setattr(migrate.attributes, "publish", self._step(UNDONE[1]))
+        monkeypatch.setattr(migrate.attributes, "read", lambda call, name: "")
+        monkeypatch.setattr(migrate, "choose_server", lambda settings: "https://ec2.example")
         outcome = self._step(MOVE[5], 3.0)
         monkeypatch.setattr(migrate, "_wait_for_effect", outcome)
         monkeypatch.setattr(mirror, "enable", self._step(MOVE[0]))
@@ -83,7 +83,7 @@ class Bench:
 
         return run
 
-    def _take(self, seen: Any, has_arrived: Any, until: Deadline) -> Any:
+    def _take(self, has_arrived: Any, until: Deadline) -> Any:
         self.given = until.left()
         return self._step(MOVE[4], SimpleNamespace(previous_instance_id=PEER, phases={"associate": 0.1}))()
 
@@ -100,7 +100,7 @@ def test_the_new_host_serves_before_it_takes_the_elastic_ip(bench: Bench) -> Non
     assert bench.given <= 180 - migrate.MAX_PROPAGATION_SECONDS  # what is left is for its effect, or to undo it
     assert bench.arguments[MOVE[0]] == bench.arguments[MOVE[7]] == (70,)
     assert bench.arguments[MOVE[2]][0].left() <= 180 / 2
-    assert bench.arguments[MOVE[5]] == (bench.call.settings, bench.call.deadline, bench.mover.confirm_planned)
+    assert bench.arguments[MOVE[5]][:2] == (bench.call, bench.mover)
     (move,) = moves.read()
     assert (move["eip"], move["previous"], move["why"]) == (EIP, PEER, "a switchover")
     assert (move["forced"], move["seconds"], move["connections"]) == (False, 0.0, 20)
@@ -180,12 +180,12 @@ def test_a_planned_move_that_fails_leaves_nothing_on_the_new_host(bench: Bench, 
     with pytest.raises(ocf.Failure):
         migrate.migrate_from(bench.call, bench.tools)
     assert bench.steps == [*MOVE[: MOVE.index(step) + 1], *UNDONE]
-    assert bench.arguments[UNDONE[1]] == (bench.call, str(error))
+    assert bench.arguments[UNDONE[1]] == (bench.call, "refusal", str(error))
     assert moves.read() == []
 
 
 def test_a_target_that_fails_its_check_never_becomes_active(bench: Bench) -> None:
-    bench.mover.check_planned.side_effect = ocf.Failure("Unavailable")
+    bench.mover.check.side_effect = ocf.Failure("Unavailable")
     with pytest.raises(ocf.Failure, match="Unavailable"):
         migrate.migrate_from(bench.call, bench.tools)
     assert bench.steps == UNDONE
@@ -193,7 +193,8 @@ def test_a_target_that_fails_its_check_never_becomes_active(bench: Bench) -> Non
 
 def test_the_old_host_shares_the_clients_packets_and_goes_on(bench: Bench) -> None:
     assert migrate.migrate_to(bench.call) == ocf.OCF_SUCCESS
-    assert bench.steps == [MOVE[0], "resend"]
+    assert bench.steps == ["publish", MOVE[0], "resend"]
+    assert bench.arguments["publish"][1:3] == ("test-server", "https://ec2.example")
     assert bench.arguments[MOVE[0]] == (70,)
 
 
@@ -201,38 +202,3 @@ def test_a_failed_fork_does_not_fail_the_switchover(bench: Bench) -> None:
     bench.fails["resend"] = OSError("no memory")
     assert migrate.migrate_to(bench.call) == ocf.OCF_SUCCESS
     assert "may break: no memory" in dict(bench.call.log.lines)["warning"]["reason"]
-
-
-# --- its effect: no call of EC2's tells when the packets follow
-
-
-class Internet:
-    """EC2, asked from the service's address: it answers after `after` seconds, from `address`."""
-
-    def __init__(self, time: VirtualClock, after: float, address: str) -> None:
-        self.time, self.after, self.address = time, time.now() + after, address
-        self.sources: list[str] = []
-
-    def connect(self, server: Any, timeout: float, source: tuple[str, int]) -> Any:
-        assert (server, source[1]) == (("ec2.example", 8443), 0)
-        self.sources.append(source[0])
-        if self.time.now() < self.after:
-            self.time.sleep(timeout)
-            raise TimeoutError
-        return nullcontext(SimpleNamespace(getpeername=lambda: (self.address, 443)))
-
-
-@pytest.mark.parametrize(
-    ("after", "address", "least", "most"),
-    [(0, "192.0.2.100", 3, 4), (5, "192.0.2.100", 5, 6), (0, "10.0.1.200", 15, 16), (99, "192.0.2.100", 30, 31)],
-)
-def test_the_old_host_serves_until_the_packets_come_here(
-    monkeypatch: pytest.MonkeyPatch, bench: Bench, after: float, address: str, least: float, most: float
-) -> None:
-    time = VirtualClock()
-    internet = Internet(time, after, address)
-    bench.call.settings.endpoint = "https://ec2.example:8443"
-    monkeypatch.setattr(migrate, "time", time)
-    monkeypatch.setattr(migrate.socket, "create_connection", internet.connect)
-    assert least <= WAIT_FOR_EFFECT(bench.call.settings, Deadline(100, time.now), Mock()) <= most
-    assert set(internet.sources) == {PARAMETERS["private_ip"]}

@@ -25,12 +25,14 @@ from evernat.kernel import netconfig, netlink
 from evernat.kernel.netconfig import PermanentLinkConfig, View
 from evernat.kernel.netlink import Address, Link, Route, Rule
 from evernat.pacemaker import commands, ocf
-from evernat.resources.eip import claim_tags, cleanup, mover
+from evernat.resources.eip import claim_tags, cleanup, mover, planned_mover, route_mover
 from evernat.resources.eip.agent import AGENT
 from evernat.resources.eip.association import ALREADY_HERE, LOST_RACE, REREAD, TAKE_OVER, Association, next_step
 from evernat.resources.eip.client import Client
-from evernat.resources.eip.mover import EipMover
-from evernat.state import cutover
+from evernat.resources.eip.planned_mover import PlannedMover
+from evernat.resources.eip.routes import ACTIVE, Target
+from evernat.resources.eip.routes import Route as ClientRoute
+from evernat.state import change_marker, cutover, managed
 from evernat.state.flags import HELD, PEER_UP, UNCLAIMED, Flag
 from evernat.util.deadline import Deadline
 from evernat.watcher.modes import eip
@@ -68,6 +70,7 @@ class FakeEc2:
         self.association = f"eipassoc-{holder}" if holder else ""
         self.claim, self.health = "", ApiHealth()
         self.mark = a_mark()  # the watcher has asked a moment ago
+        self.targets, self.ec2 = {}, Mock()
         self.routes: dict[str, str] = {}
         self.errors: dict[str, list[str]] = {}
         self.calls: list[str] = []
@@ -84,8 +87,8 @@ class FakeEc2:
         self.mark = a_mark()
         return self.describe(timeout)
 
-    def call_with_retries(self, call: Callable[[float], Any]) -> Any:
-        return call(1.0)
+    def call_with_retries(self, call: Callable[[float], Any], timeout: float = 1.0) -> Any:
+        return call(timeout)
 
     def is_replaced(self, interface_id: str, private_ip: str) -> bool:
         return self.has_predecessor
@@ -107,9 +110,12 @@ class FakeEc2:
         self.place, self.association = (interface_id, private_ip, ME), "eipassoc-new"
         return self.association
 
-    def put_route(self, table: str, interface_id: str, timeout: float) -> None:
+    def read_routes(self, tables, timeout):
+        return self.targets
+
+    def put_route(self, route: ClientRoute, interface_id: str, timeout: float) -> None:
         self._called("route", timeout)
-        self.routes[table] = interface_id
+        self.routes[route.table] = interface_id
 
     def now(self) -> float:
         return 1000.0
@@ -135,20 +141,20 @@ class Bench:
         tools: Any = SimpleNamespace(
             elastic_ip=self.ec2, api_health=self.ec2.health, clock=self.clock, answers=lambda: answers,
             instance_id=lambda timeout: ME, are_members=lambda hosts: "split" not in hosts,
-            count_joins=lambda hosts: ["1"],
+            count_joins=lambda hosts: ["1"], connect_separately=lambda: self.ec2,
         )  # fmt: skip
         self.deps = tools
         call = ocf.Call("start", environ, AGENT.settings_of(environ), Deadline(60), log)  # type: ignore[arg-type]
         Flag(EIP, UNCLAIMED).set()  # as the watcher does before it allows a failover
-        self.service = EipMover(call, tools)
+        self.service = PlannedMover(call, tools)
 
     def take(self, fenced: bool = False) -> Any:
         return self.service.take(fenced, Deadline(30, self.clock.now))
 
     def switch_over(self, unfit: str = "", has_arrived: bool = False) -> Any:
         until = Deadline(140, self.clock.now)
-        seen = self.service.check_planned(lambda _timeout: unfit, until)
-        return self.service.take_planned(seen, lambda: has_arrived, until)
+        self.service.check(lambda _timeout: unfit, until)
+        return self.service.switch_over(lambda: has_arrived, until)
 
 
 @pytest.fixture
@@ -442,14 +448,14 @@ def test_no_call_is_given_more_time_than_the_start_has(bench: Callable[..., Benc
 
 
 def test_a_start_waits_for_the_slowest_table(bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch) -> None:
-    def late(target: Any, args: Any, daemon: bool) -> Any:
+    def late(target: Any, daemon: bool, args: Any = ()) -> Any:
         assert daemon
         start = Mock()
         return SimpleNamespace(start=start, join=lambda timeout: start.called and timeout > 5 and target(*args))
 
-    monkeypatch.setattr(mover, "threading", SimpleNamespace(Thread=late))
+    monkeypatch.setattr(route_mover, "threading", SimpleNamespace(Thread=late))
     made = bench()
-    made.service._settings.route_tables = tables = [*TABLES, "rtb-0cccccccccccccccc"]
+    made.service._settings.route_tables[:] = tables = [*TABLES, "rtb-0cccccccccccccccc"]
     made.take()
     assert made.ec2.routes == dict.fromkeys(tables, OWN_ENI)
 
@@ -499,7 +505,7 @@ def test_only_a_lasting_error_ends_a_switchover(bench, action, code):
     made.ec2.errors[action], began = [code] * 999, made.clock.now()
     with pytest.raises(ocf.Failure, match=code):
         made.switch_over()
-    assert made.clock.now() - began <= mover.SWITCHOVER_RETRY_SECONDS
+    assert made.clock.now() - began <= planned_mover.RETRY_SECONDS
     assert (made.ec2.place[2], Flag(EIP, HELD).is_set()) == (PEER, False)
     made.ec2.errors[action] = [code]
     made.switch_over()
@@ -575,7 +581,7 @@ def test_ec2_is_asked_in_its_own_words() -> None:
     assert ec2.asked[-1]["AllowReassociation"] == "false"
     client.claim(ME, 0)
     assert ec2.asked[-1]["Tag.1.Value"] == f"{ME} 0"
-    client.put_route(TABLES[0], OWN_ENI, 1.0)
+    client.put_route(ClientRoute(TABLES[0]), OWN_ENI, 1.0)
     assert ec2.asked[-1]["Action"] == "ReplaceRoute"
 
 
@@ -610,7 +616,7 @@ def test_an_early_look_runs_in_the_background() -> None:
 def test_a_table_without_a_default_route_gets_one() -> None:
     missing = ApiError("InvalidParameterValue", "There is no route defined for '0.0.0.0/0' in the route table.")
     ec2: Any = Answers(missing, "<r/>")
-    Client(ec2, EIP).put_route(TABLES[0], OWN_ENI, 1.0)
+    Client(ec2, EIP).put_route(ClientRoute(TABLES[0]), OWN_ENI, 1.0)
     assert [each["Action"] for each in ec2.asked] == ["ReplaceRoute", "CreateRoute"]
 
 
@@ -761,7 +767,7 @@ def test_a_host_that_may_write_no_mark_heeds_the_other_ones_claim(bench: Callabl
 
 @pytest.mark.parametrize(
     ("action", "calls"),
-    [("mark", "mark mark describe"), ("disassociate", "mark describe disassociate mark describe")],
+    [("mark", "mark describe mark describe"), ("disassociate", "mark describe disassociate mark describe")],
 )
 def test_an_answer_from_before_ec2s_trouble_ends_no_association(
     bench: Callable[..., Bench], action: str, calls: str
@@ -783,7 +789,7 @@ def test_a_route_that_was_throttled_for_long_is_not_written_once_the_address_has
     bench: Callable[..., Bench],
 ) -> None:
     made = bench()
-    made.service._settings.route_tables, until = TABLES[:1], made.clock.now() + 10
+    made.service._settings.route_tables[:], until = TABLES[:1], made.clock.now() + 10
 
     def throttle(action: str) -> None:
         if action == "route" and made.clock.now() < until:
@@ -797,7 +803,7 @@ def test_a_route_that_was_throttled_for_long_is_not_written_once_the_address_has
 
 def test_a_move_tells_what_each_step_took(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
-    made.service._settings.route_tables = TABLES[:1]
+    made.service._settings.route_tables[:] = TABLES[:1]
     made.ec2.wait = lambda action, timeout: made.clock.sleep(0.5)
     assert made.take().phases == dict.fromkeys(("describe", "disassociate", "associate", "routes"), 0.5)
 
@@ -853,3 +859,21 @@ def test_a_start_leaves_a_pending_route_to_the_deployment(bench: Any) -> None:
     node = bench()
     node.take()
     assert node.ec2.routes == {TABLES[1]: OWN_ENI}
+
+
+@pytest.mark.parametrize("is_deploying", [False, True])
+@pytest.mark.parametrize("tool", managed.TOOLS)
+def test_only_the_playbook_configure_has_a_start_take_a_route_from_a_gateway(bench, monkeypatch, tool, is_deploying):
+    monkeypatch.setattr(managed, "read_tool", lambda: tool)
+    monkeypatch.setattr(change_marker, "is_set", lambda: is_deploying)
+    monkeypatch.setattr(route_mover, "threading", SimpleNamespace(Thread=InlineThread))
+    node = bench()
+    node.ec2.targets = {ClientRoute(TABLES[0]): Target(ACTIVE)}
+    node.take()
+    assert [*node.ec2.routes] == (TABLES if is_deploying and tool == managed.CONFIGURE else TABLES[1:])
+
+
+class InlineThread(threading.Thread):
+    def start(self):
+        super().start()
+        self.join()

@@ -44,6 +44,8 @@ def test_the_stop_after_a_killed_switchover_refreshes_the_source_once(monkeypatc
 def test_a_source_that_stays_active_stops_mirroring(monkeypatch, call, was_stopped):
     monkeypatch.setattr(mirror, "enable", Mock())
     monkeypatch.setattr(mirror, "disable", Mock())
+    monkeypatch.setattr(migrate, "choose_server", Mock())
+    monkeypatch.setattr(migrate, "attributes", Mock())
     agent.migrate_to(call)
     if was_stopped:
         rollback.after_stop(call)

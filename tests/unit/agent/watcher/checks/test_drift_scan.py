@@ -11,7 +11,7 @@ from unittest.mock import Mock
 import pytest
 
 from _evernat_core.api import ApiError
-from _evernat_core.drift import Expected, Observed
+from _evernat_core.drift import Expected, Finding, Observed
 from evernat.aws import imds, session, vpc
 from evernat.kernel import conntrack_sample
 from evernat.state import cutover
@@ -102,3 +102,11 @@ def test_a_pending_cutover_is_not_drift(made: Any) -> None:
     for pending, reported in ((expected.tables, "elastic_ip"), ([expected.elastic_ip], "route")):
         cutover.begin(pending)
         assert [each.kind for each in made.find()] == [reported]
+
+
+@pytest.mark.parametrize("is_on", [False, True])
+def test_maintenance_mode_suspends_the_repair_of_addresses_and_routes(made, monkeypatch, is_on):
+    monkeypatch.setattr("evernat.pacemaker.maintenance.is_on", lambda resource: is_on and resource == "eni")
+    made._allowed, client = ["source_dest_check", "elastic_ip", "route"], Mock()
+    made._repair(client, [Finding(kind, "differs", {"Action": kind}) for kind in made._allowed], 0.0)
+    assert [call.args[0]["Action"] for call in client.ask.call_args_list] == made._allowed[: 1 if is_on else 3]

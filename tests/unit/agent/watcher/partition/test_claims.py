@@ -76,8 +76,16 @@ class World:
         self._answer("doubt" if unconfirmed else "sure")
         return WITH_PEER if self.lost else HERE
 
-    def reconcile_routes(self, is_first_pass: bool) -> bool:
+    def reconcile_routes(self) -> bool:
         return True
+
+    def record_disturbance(self) -> None:
+        pass
+
+    def peek_claim(self) -> str:
+        if not self.answers:
+            raise OSError("no answer")
+        return ""
 
     def read_claim(self) -> ClaimReading:
         self._answer("others")

@@ -14,16 +14,21 @@ from _evernat_core.api import ApiError
 from evernat.aws import session
 from evernat.resources.eip.association import HERE, UNASSOCIATED
 from evernat.resources.eip.client import Client
+from evernat.resources.eip.last_known import LastKnown
+from evernat.resources.eip.routes import Route
 from evernat.watcher.partition import eip_witness
 from evernat.watcher.partition.eip_witness import Witness
 
 ADDRESS, ASSOCIATED = "<addressesSet><item>{}</item></addressesSet>", "<associationId>eipassoc-1</associationId>"
+OWN = ADDRESS.format(
+    f"{ASSOCIATED}<networkInterfaceId>eni-1</networkInterfaceId><privateIpAddress>10.0.1.4</privateIpAddress>"
+)
 
 
 def witness_with(*responses, **settings):
     ec2 = Mock()
     ec2.ask.side_effect = [fromstring(f"<r>{each}</r>") if isinstance(each, str) else each for each in responses]
-    witness = Witness(Mock(interface_id="eni-1", private_ip="10.0.1.4", **settings), Mock())
+    witness = Witness(Mock(elastic_ip="eipalloc-1", interface_id="eni-1", private_ip="10.0.1.4", **settings), Mock())
     witness._connect = lambda: Client(ec2, "eipalloc-1")
     return witness, ec2.ask
 
@@ -38,15 +43,20 @@ def test_a_free_address_does_not_displace_the_one_that_an_operator_put_in_its_pl
 
 def test_a_failing_table_does_not_block_the_others():
     errors = ApiError("InvalidRouteTableID.NotFound"), ApiError("UnauthorizedOperation")
-    witness, ask = witness_with(ASSOCIATED, *errors, "", route_tables=["1", "2", "3"], peer_interface_id=None)
+    witness, ask = witness_with(OWN, ASSOCIATED, *errors, "", route_tables=["1", "2", "3"], peer_interface_id=None)
+    LastKnown("eipalloc-1").set_unrouted(map(Route, "1234"))
     with pytest.raises(ApiError, match="UnauthorizedOperation"):
-        witness.reconcile_routes(is_first_pass=True)
-    assert ask.call_args.args[0]["RouteTableId"] == "3"
+        witness.reconcile_routes()
+    assert sorted(call.args[0]["RouteTableId"] for call in ask.call_args_list[2:]) == ["1", "2", "3"]
+    assert len(LastKnown("eipalloc-1").unrouted()) == 1
 
 
 def test_no_route_is_written_without_the_elastic_ip():
-    witness, ask = witness_with(ApiError("Resource.AlreadyAssociated"), route_tables=["1"], peer_interface_id=None)
-    assert (witness.reconcile_routes(is_first_pass=True), ask.call_count) == (False, 1)
+    rejection = ApiError("Resource.AlreadyAssociated", "associate-id eipassoc-2")
+    peers = ADDRESS.format("<associationId>eipassoc-2</associationId>")
+    witness, ask = witness_with(OWN, rejection, peers, route_tables=["1"], peer_interface_id=None)
+    LastKnown("eipalloc-1").set_unrouted([Route("1")])
+    assert (witness.reconcile_routes(), ask.call_count) == (False, 3)
 
 
 def test_a_slow_withdrawal_is_not_repeated(monkeypatch):

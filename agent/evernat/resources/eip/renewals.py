@@ -1,0 +1,36 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Decide whether the peer still renews its lease ("claim") when no read can be proven fresh. No I/O.
+
+That is the case while EC2's reads lag too far, or its tag API fails. A claim's expiry time then says little, but an
+active peer changes the tag every few seconds, and even lagging reads show these changes.
+"""
+
+from __future__ import annotations
+
+# Reads must show no renewal for this long. A longer lag causes a needless failover in a network partition, and a longer
+# wait prolongs the downtime after a crash.
+PATIENCE_SECONDS = 28.0
+# A longer gap between two responses is an EC2 outage, in which the peer could not have renewed anything.
+MAX_GAP_SECONDS = 22.0
+
+
+class Renewals:
+    """The claims that plain reads have shown."""
+
+    def __init__(self, patience: float = PATIENCE_SECONDS) -> None:
+        self._patience = patience
+        self._claims: list[str] = []
+        self._unchanged_since = self._read_at = 0.0
+
+    @property
+    def have_ended(self) -> bool:
+        return self._read_at - self._unchanged_since >= self._patience
+
+    def record(self, claim: str, now: float) -> None:
+        """Record the tag's value in a response."""
+        if now - self._read_at > MAX_GAP_SECONDS:
+            self._claims = []
+        if claim not in self._claims:  # reads of different ages alternate between earlier values
+            self._claims, self._unchanged_since = [*self._claims[-20:], claim], now
+        self._read_at = now
