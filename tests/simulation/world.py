@@ -48,7 +48,7 @@ class World:
             self.lines.append((self.clock.now, words))
 
     def format_trace(self):
-        """Return the events up to the first violation. Of consecutive tag or route writes, only the first few are shown."""
+        """Return the events up to the first violation. Long series of tag or route writes are cut short."""
         lines, writes = [], 0
         for at, words in self.lines:
             writes = writes + 1 if "CreateTags" in words or "ReplaceRoute" in words else 0

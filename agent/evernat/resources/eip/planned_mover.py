@@ -20,6 +20,7 @@ from evernat.resources.eip.client import CALL_SECONDS
 from evernat.resources.eip.confirmation import Confirmation
 from evernat.resources.eip.mover import INSTANCE_ID_SECONDS, EipMover
 from evernat.resources.mover import retry_refused
+from evernat.state import nat64
 
 if TYPE_CHECKING:
     from evernat.pacemaker.ocf import Call
@@ -127,7 +128,7 @@ class PlannedMover(EipMover):
         try:
             self.routes.read(client, until.left())
         except ApiError as error:
-            if error.code != UNAUTHORIZED_CODE:  # the IAM role of an earlier release may lack this permission
+            if error.code != UNAUTHORIZED_CODE or nat64.is_on():  # a role from before NAT64 may lack this permission
                 raise
         for route in self.routes.select(self._peer_interface_id(self._source))[:1]:
             try:
