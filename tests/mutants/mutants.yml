@@ -348,3 +348,35 @@
   old: 'type route hook output'
   new: 'type filter hook output'
   test: tests/expected/test_expected.py::test_what_is_written_on_a_host[egress-configure-egress]
+
+# --- bugs that the simulation's random faults must find ---------------------------------------------------------------
+
+- mutant: the active node never takes a free address back
+  file: agent/evernat/watcher/partition/reconciler.py
+  old: "may_reclaim = self.checked_at < self._reclaim_until"
+  new: "may_reclaim = False"
+  test: tests/simulation/test_seeds.py::test_random_faults_break_no_rule
+
+- mutant: the standby trusts a stale read
+  file: agent/evernat/resources/eip/client.py
+  old: "if age is not None and age < MILLISECOND:"
+  new: "if True:"
+  test: tests/simulation/test_seeds.py::test_random_faults_break_no_rule
+
+- mutant: a confirmation takes the address from the peer
+  file: agent/evernat/resources/eip/client.py
+  old: "partial(self.associate, interface_id, private_ip), timeout"
+  new: "partial(self.associate, interface_id, private_ip, from_other=True), timeout"
+  test: tests/simulation/test_seeds.py::test_random_faults_break_no_rule
+
+- mutant: the reconciler writes routes without the address
+  file: agent/evernat/watcher/partition/eip_witness.py
+  old: "if confirmed_at is None or time.monotonic() - confirmed_at > ROUTE_SECONDS:"
+  new: "if False:"
+  test: tests/simulation/test_seeds.py::test_random_faults_break_no_rule
+
+- mutant: a switchover does not wait for its effect
+  file: agent/evernat/resources/eip/migrate.py
+  old: "settled = _wait_for_effect(call, mover, arrival)"
+  new: "settled = 0.0"
+  test: tests/simulation/test_seeds.py::test_random_faults_break_no_rule

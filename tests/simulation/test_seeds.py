@@ -1,8 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run a fixed set of seeds, which takes about a minute of CPU time. The suite `simulation` runs 20,000."""
+"""Run a fixed set of seeds, which takes about two minutes of CPU time. The suite `simulation` runs 20,000."""
 
 import pytest
+
+from lab.profiles import PROFILES
 
 from .scenario import draw, draw_without_nat64
 from .search import describe, failures, shrink
@@ -19,9 +21,10 @@ RARE_SEQUENCES = {
 }
 
 
-@pytest.mark.parametrize("first", range(0, 1000, SEEDS_PER_TEST))
-def test_random_faults_break_no_rule(first):
-    for world in failures(range(first, first + SEEDS_PER_TEST)):
+@pytest.mark.parametrize("first", range(0, 400, SEEDS_PER_TEST))
+@pytest.mark.parametrize("profile", PROFILES)
+def test_random_faults_break_no_rule(profile, first):
+    for world in failures(range(first, first + SEEDS_PER_TEST), profile=profile):
         pytest.fail(describe(shrink(world)), pytrace=False)
 
 
