@@ -75,6 +75,7 @@ def test_a_new_key_and_token_and_fencing_disturb_nobody(pair: PairUnderTest) -> 
     assert pair.run(pair.holder, "sha256sum", "/etc/corosync/authkey") != before
     for instance_id in pair.lab.pair():
         assert "= 1500" in pair.run(instance_id, "corosync-cmapctl", "runtime.config.totem.token")
+        assert "precedence ::ffff:0:0/96  100" in pair.run(instance_id, "cat", "/etc/gai.conf").splitlines()
         lines = (entry.text for entry in entries(pair.journal(instance_id, began)) if entry.moment > began)
         assert sum(line.startswith("Started pacemaker.service") for line in lines) == 1
     assert devices(pair) == {"fence": "fence_aws", "gone": "fence_evernat_gone"}

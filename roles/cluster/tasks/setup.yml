@@ -10,6 +10,16 @@
 - name: Install the agents
   ansible.builtin.import_tasks: configure/agents.yml
 
+# fence_aws tries addresses in the C library's order, for 60 s each. Those of DNS64 would come first, and may have no route.
+- name: Prefer IPv4 for fencing
+  ansible.builtin.lineinfile:
+    path: /etc/gai.conf
+    regexp: '^precedence\s+::ffff:0:0/96\s'
+    line: precedence ::ffff:0:0/96  100
+    create: true
+    mode: "0644"
+  when: __cluster_wanted.fencing == 'aws'
+
 # Runs if the packages were already installed and one of these is new: the cluster, its Corosync key, a node's address, or a node.
 - name: Prepare the existing installation
   ansible.builtin.include_tasks: configure/prepare.yml
