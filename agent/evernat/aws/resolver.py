@@ -189,11 +189,6 @@ def cached_addresses(name: str) -> list[str]:
     return []
 
 
-def cached_address(name: str) -> str:
-    """Return a cached address that has worked, or an empty string."""
-    return next(iter(cached_addresses(name)), "")
-
-
 def cache_address(name: str, address: str) -> None:
     """Store a working address for a host name, followed by its other recent ones. The cache survives a reboot."""
     cached = cached_addresses(name)

@@ -250,7 +250,7 @@ def test_it_is_written_only_when_it_changes(tmp_path: Path) -> None:
     resolver.cache_address(NAME, "127.0.0.1")
     assert file.stat().st_ino == first
     resolver.cache_address(NAME, "127.0.0.2")
-    assert resolver.cached_address(NAME) == "127.0.0.2"
+    assert resolver.cached_addresses(NAME)[0] == "127.0.0.2"
     assert file.stat().st_ino != first
 
 
@@ -263,19 +263,19 @@ def test_the_folder_is_open_to_all_whatever_the_umask(monkeypatch: pytest.Monkey
     finally:
         os.umask(before)
     assert (tmp_path / "evernat").stat().st_mode & 0o777 == 0o755
-    assert resolver.cached_address(NAME) == "127.0.0.1"
+    assert resolver.cached_addresses(NAME)[0] == "127.0.0.1"
 
 
 @pytest.mark.parametrize("text", ["", "ec2.example", "127.0.0.1 127.0.0.2", "\u0661.0.0.1", "::1", "x" * 5000])
 def test_a_file_with_something_else_is_none(tmp_path: Path, text: str) -> None:
     (tmp_path / f"address-of-{NAME}").write_text(text, encoding="utf-8")
-    assert resolver.cached_address(NAME) == ""
+    assert resolver.cached_addresses(NAME) == []
 
 
 def test_where_nothing_can_be_written_nothing_fails(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(directory, "PATH", "/proc/none")
     resolver.cache_address(NAME, "127.0.0.1")
-    assert resolver.cached_address(NAME) == ""
+    assert resolver.cached_addresses(NAME) == []
 
 
 def test_the_watcher_knows_the_way_after_a_boot_too(monkeypatch: pytest.MonkeyPatch, port: int) -> None:
