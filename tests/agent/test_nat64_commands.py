@@ -91,6 +91,21 @@ def test_trace_tests_the_translator(vpc: Nat64Vpc, capsys: pytest.CaptureFixture
     assert "is not processing packets" in result["nat64"]["text"]
 
 
+def test_trace_names_a_silent_vpc_router(vpc: Nat64Vpc, capsys, monkeypatch) -> None:
+    url = f"http://{SERVER}:1000"
+    vpc.open("internet", socket.SOCK_STREAM, SERVER, 1000).listen()
+    vpc.ip("vpc", "address del fe80:ec2::1/64 dev subnet")
+    assert vpc.on("a", trace.main, [url]) == trace.BLOCKED
+    assert "the VPC router fe80:ec2::1 does not respond" in capsys.readouterr().out
+
+    # Before a cutover, no reply arrives that would need the router.
+    monkeypatch.setattr(trace.cutover, "awaits_address", lambda: True)
+    monkeypatch.setattr(trace.syn_probe, "connect", lambda *_arguments: trace.syn_probe.UNANSWERED)
+    assert vpc.on("a", trace.main, [url]) == trace.BLOCKED
+    vpc.ip("vpc", "address add fe80:ec2::1/64 dev subnet nodad")
+    assert vpc.on("a", trace.main, [url]) == trace.PASSES
+
+
 def test_the_egress_log_and_list_have_the_ipv6_client(vpc: Nat64Vpc, folder: Path) -> None:
     python = f"env PYTHONPATH={ROOT}/agent:{ROOT}/plugins/module_utils {sys.executable}"
     daemon = vpc.spawn("a", f"cd {folder}/a; exec {python} -c {shlex.quote(DAEMON)} >log")

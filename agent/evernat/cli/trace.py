@@ -22,7 +22,7 @@ from evernat.aws import resolver
 from evernat.aws.endpoint import FALLBACK_URL, address_of, ec2_endpoint, is_vpc_address
 from evernat.egress import condition
 from evernat.health import egress, fixes, reports, snapshot, troubles
-from evernat.kernel import data_path, foreign_rules, netconfig, syn_probe, translator
+from evernat.kernel import data_path, foreign_rules, ipv6_router, netconfig, syn_probe, translator
 from evernat.kernel.syn_probe import ProbeUnavailable
 from evernat.state import cutover, findings, managed
 from evernat.util import parsers
@@ -171,6 +171,10 @@ def find(settings: Settings, url: str = "", ipv6_client: str = "") -> Blocker | 
         if name == address_of(FALLBACK_URL)[0]:  # API calls cache the EC2 endpoint's address
             resolver.cache_address(name, address)
         return _check_partial_loss(settings, client, (address, port), name)
+    lacks_reply = stage in (syn_probe.UNANSWERED, syn_probe.REPLY_DROPPED)
+    if ipv6_client and lacks_reply and ipv6_router.is_silent(settings.mac_address):
+        text = f"NAT64 replies are lost: the VPC router {ipv6_router.ADDRESS} does not respond on the NAT ENI"
+        return Blocker(text, "check that the ENI has an IPv6 address and your firewall allows ICMPv6, or disable NAT64")
     if stage == syn_probe.UNANSWERED:
         if cutover.awaits_address():
             return None
