@@ -26,6 +26,7 @@ from evernat.kernel import netconfig
 from evernat.pacemaker import cluster, commands
 from evernat.pacemaker.names import BARRED, OUTAGE, REFUSAL, REMARK, WANTED
 from evernat.replication import conntrackd
+from evernat.resources.eip import cleanup
 from evernat.state import moves
 from evernat.util.deadline import Deadline
 from evernat.util.log import one_line
@@ -274,8 +275,10 @@ def _wait_until_idle() -> bool:
 
     Check first, because `crm_resource --wait` takes at least two seconds.
     """
-    if commands.is_idle():
-        return True
+    return commands.is_idle() or _wait_for_pacemaker()
+
+
+def _wait_for_pacemaker() -> bool:
     child = commands.begin(["crm_resource", "--wait", "--timeout", f"{IDLE_TIMEOUT}s"])
     return commands.end(child, Deadline(IDLE_TIMEOUT + 5.0))[0] in (0, commands.NOT_RUN)
 
@@ -354,8 +357,8 @@ def _switch_over(move: Move, deadline: Deadline) -> None:
         is_there = pair.holder == new and not pair.is_shared and there.attributes.get(BARRED) != "1"
         return bool(move.failed) or is_there
 
-    for name in (REFUSAL, REMARK, OUTAGE) if service.overlaps else ():
-        _attribute(move, name, "--delete")
+    if service.overlaps:
+        _forget_last_switchover(move, deadline)
     clients = DowntimeMeter(move.seen.settings) if move.seen.settings else None
     if clients:
         clients.start()
@@ -386,6 +389,13 @@ def _switch_over(move: Move, deadline: Deadline) -> None:
         _read_report(move)
     last = [each for each in moves.read() if each.get("at", 0) >= began]
     move.phases = last[-1].get("phases", {}) if last else {}
+
+
+def _forget_last_switchover(move: Move, deadline: Deadline) -> None:
+    for name in (REFUSAL, REMARK, OUTAGE):
+        _attribute(move, name, "--delete")
+    if cleanup.forget_source(move.seen.service.resource, move.new, deadline) == 0:
+        _wait_for_pacemaker()  # it may not have begun its probe yet
 
 
 def _read_report(move: Move) -> None:

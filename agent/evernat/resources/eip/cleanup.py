@@ -6,7 +6,8 @@ Pacemaker runs a switchover as a live migration: `migrate_to` on the source node
 While `migrate_to` is in the history, a resource cleanup on the target makes Pacemaker treat the migration as unfinished
 and restart the resource, causing a second of downtime.
 
-The `migrate_from` action therefore calls `record_switchover()`, and a later monitor action calls `clear()`.
+The `migrate_from` action therefore calls `record_switchover()`, and a later monitor action calls `clear()`. A failed
+switchover in the other direction has the same effect, so `evernat move` does not wait for that monitor.
 """
 
 from __future__ import annotations
@@ -18,6 +19,7 @@ import time
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from evernat.pacemaker.ocf import Call
+    from evernat.util.deadline import Deadline
 
 
 SOURCE_NODE_FILE = "/run/evernat-{}.moved"  # one per Elastic IP; holds the name of the source node
@@ -38,11 +40,7 @@ def record_switchover(call: Call) -> None:
 
 
 def clear(call: Call) -> None:
-    """Refresh the source node's resource history, once, CLEANUP_DELAY_SECONDS after a switchover.
-
-    The refresh makes Pacemaker probe the resource on that node again. Editing the history with `cibadmin` instead would
-    trigger a DC election, which would delay a failover.
-    """
+    """Refresh the source node's resource history, once, CLEANUP_DELAY_SECONDS after a switchover."""
     path = SOURCE_NODE_FILE.format(call.settings.service_id)
     try:
         if time.time() - os.stat(path).st_mtime < CLEANUP_DELAY_SECONDS:
@@ -54,14 +52,24 @@ def clear(call: Call) -> None:
         return
     from evernat.pacemaker import commands
 
-    resource = str(call.environ.get("OCF_RESOURCE_INSTANCE"))
+    code = forget_source(str(call.environ.get("OCF_RESOURCE_INSTANCE")), source, call.deadline)
+    if code not in (0, commands.NO_MATCH_EXIT_CODE):
+        why = f"a Pacemaker command exited with {code}, so the switchover from {source} stays in the CIB"
+        call.log("warning", action=call.action, reason=why)
+
+
+def forget_source(resource: str, source: str, deadline: Deadline) -> int:
+    """Refresh a node's history if it has a completed `migrate_to`. Return 0 if it had, or else a command's exit code.
+
+    The refresh makes Pacemaker probe the resource on that node again. Editing the history with `cibadmin` instead would
+    trigger a DC election, which would delay a failover.
+    """
+    from evernat.pacemaker import commands
+
     query = [*commands.CIB, "--xpath", MIGRATE_TO_XPATH.format(host=source, resource=resource)]
     refresh = ["crm_resource", "--refresh", "--resource", resource, "--node", source]
 
     def run(argv: list[str]) -> int:
-        return commands.end(commands.begin(argv), call.deadline.part(commands.ATTRD_SECONDS))[0]
+        return commands.end(commands.begin(argv), deadline.part(commands.ATTRD_SECONDS))[0]
 
-    code = run(query) or run(refresh)
-    if code not in (0, commands.NO_MATCH_EXIT_CODE):
-        why = f"a Pacemaker command exited with {code}, so the switchover from {source} stays in the CIB"
-        call.log("warning", action=call.action, reason=why)
+    return run(query) or run(refresh)

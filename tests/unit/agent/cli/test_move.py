@@ -346,6 +346,15 @@ def test_the_result_includes_the_targets_report(monkeypatch, holder, report, cod
     assert text in move._describe_result(made)
 
 
+def test_a_recent_switchover_from_the_target_is_forgotten_before_the_request(pacemaker):
+    (pacemaker / "cibadmin").write_text("#!/bin/sh\n")
+    (pacemaker / "cibadmin").chmod(0o755)
+    answers(pacemaker, served_by("nat-b", "eip-nat-a"))
+    move._switch_over(move.Move(seen_in_zones()[0], "nat-a", "nat-b"), Deadline(60.0))
+    before = (pacemaker / "asked").read_text().partition("wanted-nat-a")[0]
+    assert "crm_resource --refresh --resource eip-nat-a --node nat-b\ncrm_resource --wait" in before
+
+
 def test_it_ends_in_time(pacemaker: Path) -> None:
     answers(pacemaker, served_by("nat-a"))
     made = move.Move(seen(), "nat-a", "nat-b")
