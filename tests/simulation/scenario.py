@@ -108,7 +108,10 @@ def _lagging_reads(dice, scenario):
 
 
 def _failing_action(dice, scenario):
-    return _before(scenario, _lasting(dice, scenario, dice.choice(["CreateTags", "CreateTags", "DescribeRouteTables"])))
+    """A node that has never read the routes moves no NAT64 route, so test_nat64_route.py covers that combination."""
+    if dice.random() < 1 / 3:
+        return _before(scenario, _lasting(dice, scenario, "DescribeRouteTables"))._replace(nat64=())
+    return _before(scenario, _lasting(dice, scenario, "CreateTags"))
 
 
 def _unmovable_routes(dice, scenario):

@@ -5,7 +5,7 @@
 import pytest
 
 from .ec2 import CLUSTER, DEFAULT_ROUTE, FOREIGN, NAT64_PREFIX
-from .scenario import Fault, Scenario
+from .scenario import FOREVER, Fault, Scenario
 from .search import describe
 from .test_scenarios import INTERRUPTED_MOVES, TOPOLOGIES
 from .world import World
@@ -79,3 +79,10 @@ def test_a_route_that_is_created_for_the_standby_is_repointed():
 
 def test_without_nat64_a_route_to_the_peer_stays():
     assert run(Fault("nat64 route to"), CRASH, nat64=()).services["a"].state["nat64"] == {"a/0": "a"}
+
+
+@pytest.mark.parametrize(("after", "target"), [(0, "a"), (150, "b")])
+def test_an_unreadable_route_moves_only_if_it_was_last_known_as_the_clusters(after, target):
+    outage = Fault("api", "ab", FOREVER, after, "throttled", action="DescribeRouteTables")
+    world = World(Scenario((outage, CRASH), tables=2, nat64=(CLUSTER, FOREIGN)))
+    assert world.services["a"].state["nat64"] == {"a/0": target, "a/1": FOREIGN}

@@ -20,7 +20,7 @@ from evernat.aws.filters import filtered_call
 from evernat.resources.eip import claim_tags, routes
 from evernat.resources.eip.association import Association, associate
 from evernat.resources.eip.last_known import LastKnown
-from evernat.state import managed
+from evernat.state import cutover, managed
 from evernat.util.prefetch import Prefetch
 
 if TYPE_CHECKING:
@@ -184,7 +184,8 @@ class Client:
             return {}
         response = self.ask(filtered_call("DescribeRouteTables", {"route-table-id": tables}), timeout)
         targets = routes.parse(response, tables)
-        self._last_known.set_targets(targets)
+        pending = cutover.pending()  # these are about to change
+        self._last_known.set_targets({route: each for route, each in targets.items() if route.table not in pending})
         return targets
 
     def disassociate(self, association_id: str, timeout: float) -> None:
