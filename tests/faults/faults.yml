@@ -705,7 +705,8 @@ A2-routes-down-at-planned-move:
   steps:
     - api: {at: both, what: unavailable, action: ReplaceRoute, dry_runs: false, and_next: true}
     - planned_move: {fails: true, for: 5, until: idle, within: 200}
-  expect: {moves: at most 2, holder: same, outage: move, calls: 150}
+  expect: {moves: at most 2, holder: same, calls: 150}
+  multi_az: *relayed
 
 A3-tags-throttled-at-takeover:
   title: EC2 throttles every CreateTags call, and the active node loses power

@@ -135,6 +135,7 @@ def _draw(dice: random.Random, name: str, deck: Deck) -> Case:
     if deck.neighbours and dice.random() < OF_TWO_HOSTS:
         return _draw_neighbours(dice, name, deck)
     main = dice.choice(deck.faults)
+    moves = main.moves
     if dice.random() < ALONE:
         steps, outage = [_step(dice, main, main.until)], main.outage
     else:
@@ -142,8 +143,10 @@ def _draw(dice: random.Random, name: str, deck: Deck) -> Case:
         second = dice.choice([kind for kind in deck.background if kind.do != main.never_during])
         steps = [_step(dice, second, None, and_next=True), _step(dice, main, None)]
         outage = (*main.outage, "fault", "retry", "move") if main.outage else ()
+        if main.do == "planned_move" and second.do in ("api", "isolate"):
+            moves += 1  # the rollback, if a route or the test connections do not arrive
     expect = Expect(
-        most_moves=main.moves,
+        most_moves=moves,
         holder="any" if main.moves else "same",
         outage=outage,
         flows=main.flows,

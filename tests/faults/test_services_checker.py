@@ -381,3 +381,9 @@ def test_the_active_node_may_restore_a_route_that_a_random_fault_moved():
     repair = [route(A, 10.1, B), call(A, 12.0, "ReplaceRoute", RouteTableId=f"rtb-{A}"), route(A, 12.02, A)]
     assert broken(whole([*keep(expect, "route_moved"), *repair])) == {}
     assert set(broken(whole([*keep(replace(expect, writes=()), "route_moved"), *repair]))) == {"I6"}
+
+
+@pytest.mark.parametrize(("target", "moves"), [(B, 1), (A, 2)])
+def test_a_rollback_is_a_move_but_a_confirmation_is_not(target, moves):
+    again = call(B, 14.0, "AssociateAddress", AllocationId=f"eipalloc-{A}", NetworkInterfaceId=f"eni-{target}")
+    assert len(checker.Facts(whole([*takeover(), again])).moves()) == moves

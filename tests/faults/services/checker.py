@@ -120,17 +120,24 @@ class Facts(checker.Facts):
         return float(by_host[0] if place["instance"] is None and by_host else event["t"])
 
     def _had(self, event: Event) -> bool:
-        """Return whether the caller already had the Elastic IP, or an earlier call was just associating it."""
+        """Return whether the call's target already had the Elastic IP, or an earlier call was just associating it."""
+        target = self._target(event)
         same = {"host": event["host"], "action": ASSOCIATE}
         coming = [
             each
             for each in super().changes()
             if same.items() <= each.items()
             and each["params"]["AllocationId"] == event["params"]["AllocationId"]
+            and self._target(each) == target
             and 0 < event["t"] - each["t"] <= each["duration"] + OBSERVED
         ]
-        led = self.led(self.service_of(event), event["host"])
+        led = self.led(self.service_of(event), target)
         return bool(coming) or any(span.start < event["t"] <= span.end for span in led)
+
+    def _target(self, event: Event) -> str:
+        """Return the node that an association is for: the caller, unless it rolls a switchover back."""
+        nodes = {place["interface"]: host for host, place in self.about(event)["places"].items()}
+        return str(nodes.get(event["params"].get("NetworkInterfaceId"), event["host"]))
 
     def _was_routed(self, event: Event) -> bool:
         """Return whether the route had the call's target before the call and throughout it."""
