@@ -161,7 +161,7 @@ class Watcher:
             self._silent = 0 if here or answers else self._silent + 1
         seen = Observations(here, self._silent, host_answers)
         diagnosis = "" if self.forwarding is None else self.forwarding.diagnosis
-        seen.lacks_internet = self.path is not None and self.path.tick(here, diagnosis)
+        seen.lacks_internet = self.path is not None and self.path.tick(here, diagnosis, answers)
         seen.is_detached = self.loss.tick(here, answers, host_answers)
         seen.is_partitioned = self.hold_off is not None and self.hold_off.tick(here, answers)
         check_lease = _unclaimed

@@ -56,7 +56,7 @@ FAILING_ROUNDS = 2  # consecutive failures before the active node reports FAILIN
 # active node would release the ENI, and is slow to report GOOD again.
 LOST_ROUNDS = 5  # consecutive failures before the active node reports LOST
 GOOD_ROUNDS = 5  # consecutive successes before the standby reports GOOD
-RELEASE_SECONDS = 30.0  # how long a node stays barred after it decides to release the ENI
+RELEASE_SECONDS = 30.0  # the longest time for which a releasing node stays barred, if its peer does not take over
 MAX_RETRY_SECONDS = 600.0  # a release that moved nothing is repeated at doubling intervals, up to this one
 # Time between the standby's checks, and between the traces that may clear a record. It is a quarter of the time for
 # which they have been repeated, within these limits.
@@ -77,7 +77,7 @@ class UplinkState:
         self._since = 0.0
         self._good = self._bad = 0  # consecutive successful and failed rounds
         self._was_good = False
-        self._given_up_at = -math.inf
+        self._given_up_at = self._barred_until = -math.inf
         self._retry_seconds = RELEASE_SECONDS
 
     def place(self, here: bool, now: float) -> None:
@@ -117,15 +117,19 @@ class UplinkState:
     def give_up(self, now: float) -> None:
         """Start releasing the ENI. If it is still here after RELEASE_SECONDS, the hold-down restarts from then."""
         self._given_up_at = now
-        self._since = now + RELEASE_SECONDS
+        self._since = self._barred_until = now + RELEASE_SECONDS
         self._retry_seconds = min(2 * self._retry_seconds, MAX_RETRY_SECONDS)
+
+    def end_release(self) -> None:
+        """Lift the bar, because the peer has taken over. It would undo a switchover back, and delay a failover."""
+        self._barred_until = -math.inf
 
     def recover(self) -> None:
         """End the backoff between releases, because traffic passes again."""
         self._retry_seconds = RELEASE_SECONDS
 
     def is_giving_up(self, now: float) -> bool:
-        return now - self._given_up_at < RELEASE_SECONDS
+        return now < self._barred_until
 
 
 class Round:
@@ -225,13 +229,15 @@ class UplinkCheck:
     def may_fail_back(self) -> bool:
         return self._last is not None and not self._last.has_failed and self._health.value != LOST
 
-    def tick(self, here: bool, diagnosis: str = "") -> bool:
+    def tick(self, here: bool, diagnosis: str = "", peer_is_active: bool = False) -> bool:
         """Return whether this node is releasing the service or has just done so.
 
         diagnosis: why the active node's clients get no replies, or "".
         """
         now = self._now()
         self._health.place(here, now)
+        if peer_is_active and not here:
+            self._health.end_release()
         if here != self._here:
             self._here, self._last, self._objection, self._recheck = here, None, None, Recheck()
         if diagnosis != self._diagnosis:  # record it before an operator can react to it

@@ -50,7 +50,7 @@ def test_each_part_is_told_what_a_round_saw(here: bool, answers: bool) -> None:
     loop.probes.configure_mock(**{"is_here.return_value": here, "ask.return_value": (answers, True)})
     loop.round(time.monotonic())
     told = {name: part.tick.call_args.args for name, part in parts.items()}
-    assert told.pop("path") == (here, loop.forwarding.diagnosis)
+    assert told.pop("path") == (here, loop.forwarding.diagnosis, answers)
     assert told == {name: (here,) if name in LOOKS else (here, answers) for name in told}
 
 

@@ -140,11 +140,16 @@ class Rounds:
     def run(self, rounds: int, here: bool = True) -> bool:
         """Whether it is given up after so many rounds."""
         for _unused in range(rounds):
-            self.path.tick(here)
-            if self.path._background.thread is not None:
-                self.path._background.thread.join()
+            self._tick(here)
             self.now += uplink.INTERVAL_SECONDS
-        return self.path.tick(here)
+        return self._tick(here)
+
+    def _tick(self, here: bool) -> bool:
+        """Also finish the round, which would otherwise see half of the test's next change."""
+        releases = self.path.tick(here)
+        if self.path._background.thread is not None:
+            self.path._background.thread.join()
+        return releases
 
 
 def test_a_holder_gives_up_when_the_other_host_is_fine(log: Recorder) -> None:
@@ -156,6 +161,15 @@ def test_a_holder_gives_up_when_the_other_host_is_fine(log: Recorder) -> None:
     assert rounds.run(4)
     assert rounds.asked_other >= 1
     assert [fields["action"] for _unused, fields in log.lines] == ["path"]
+
+
+def test_the_release_ends_when_the_peer_has_taken_over(log: Recorder) -> None:
+    rounds = Rounds(log)
+    rounds.answered, rounds.other_is_good = False, True
+    assert rounds.run(8)
+    assert rounds.path.tick(False)
+    assert not rounds.path.tick(False, peer_is_active=True)
+    assert not rounds.path.tick(True), "a switchover back must not be undone"
 
 
 def test_a_holder_keeps_what_answers_again_in_the_last_moment(log: Recorder) -> None:
