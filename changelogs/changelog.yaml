@@ -369,8 +369,39 @@ releases:
     release_date: '2026-12-30'
   0.6.0:
     changes:
+      breaking_changes:
+      - A failover or switchover leaves a default route that points to a NAT gateway
+        or another live target. To take it back, redeploy, or list ``route`` in ``cluster_repair_drift``.
+      - Both tools refuse rule priorities, table numbers and marks that break NAT,
+        such as a ``cluster_rule_priority`` two or more above ``router_rule_priority``
+        with Elastic IP failover.
+      - Fencing adds a line to ``/etc/gai.conf`` that prefers IPv4.
+      - If clients get no replies and the standby reaches the internet, the traffic
+        now fails over, once. Set ``cluster_path_failover`` to ``false`` to opt out.
+      - Terraform - The user data grows by 0.5 kB, which leaves that much less for
+        ``cloud_init``. No instance is replaced.
+      - Traffic no longer returns by itself to an instance whose path has failed (new
+        warning ``path-failed``). Switch over to it, or replace it.
+      major_changes:
+      - A changed setting no longer restarts NAT after a refused switchover, a key
+        rotation or ``crm_resource --cleanup``.
+      - A failover works while EC2's reads lag, its tag API fails or the instance
+        metadata service is down (new warning ``metadata``).
+      - A new instance uses about 65 MiB less memory.
+      - An Elastic IP switchover verifies that the traffic and the routes have arrived.
+        Otherwise it is rolled back, and ``evernat move`` fails.
+      - In maintenance mode, the instances change no address or route, and request
+        no failback.
+      - Instances work in subnets with DNS64 and no NAT64 route. A dead address of
+        AWS or a webhook no longer blocks the others.
+      - On one vCPU, loading a large conntrack table no longer delays a failover.
+      - Replication keeps up with thousands of new connections a second. ``evernat
+        status`` and ``evernat_replication_overruns_total`` report lost events.
+      - Thirty route tables, or a deleted one, no longer block a failback. No lasting
+        state repeats ``AssociateAddress``.
       release_summary: Failovers and switchovers are evaluated by the clients' traffic,
         and replication keeps up under load.
     fragments:
     - 0.6.0.yml
+    - traffic.yml
     release_date: '2026-12-31'

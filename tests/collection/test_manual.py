@@ -76,7 +76,7 @@ def test_the_readme_stays_short() -> None:
 def test_the_readme_and_the_timeline_repeat_the_measured_times() -> None:
     def rows(page: Path) -> list[list[str]]:
         found = re.findall(r"^\| ((?:Single|Multi)-AZ, .*) \|$", page.read_text(), re.M)
-        return [row.replace("no downtime", "0 s").split(" | ") for row in found]
+        return [row.split(" | ") for row in found]
 
     measurements = rows(manual.DOCS / "development/measurements.md")[:3]
     medians = {name: re.findall(r"\*\*(.*?)\*\*", " ".join(cells)) for name, *cells in measurements}
