@@ -132,6 +132,7 @@ def test_a_switchover_without_its_routes_fails(run, failure, after, moves):
     world = run(SWITCHOVER, lasting("ReplaceRoute", failure, after))
     assert (owners(world), routes(world)) == (moves, ["a"])
     assert "route" in report(world)["refusal"]
+    assert "path" not in world.nodes["a"].members["a"].attributes  # the source has diagnosed no failure
 
 
 def test_a_switchover_that_cannot_be_verified_says_so(run):

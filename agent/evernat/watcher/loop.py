@@ -109,6 +109,7 @@ class Watcher:
         self._silent = 0
         self._seemed_free = False
         self._lossy_until = 0.0
+        self._has_handed_over = False  # this node still forwards, but the active peer has the Elastic IP
         self._served = False  # whether the peer is active
 
     def run(self) -> None:
@@ -168,6 +169,7 @@ class Watcher:
         if self.claims is not None:
             drifted = self.check is not None and (self.check.finds(ELASTIC_IP) or self.check.finds(ROUTE))
             seen.has_lost_address = self.claims.tick(here, answers, host_answers, drifted)
+            self._has_handed_over = seen.has_lost_address and answers
             seen.is_holder, check_lease = self.claims.is_holder, self.claims.is_claimed
         thresholds = self.thresholds if now >= self._lossy_until else self.thresholds.for_lossy_link()
         verdict = decide(seen, thresholds, self.ec2.is_reachable, check_lease)
@@ -187,7 +189,9 @@ class Watcher:
             has_path = self.path is None or self.path.may_fail_back
             is_ready = whole and is_current and translates and has_path and not (is_refused or condition.is_stalled())
             self.failback.tick(here, served, is_ready)
-        for component in (self.check, self.forwarding, self.throttling, self.fast_path, self.outdated, self.translator):
+        if self.forwarding is not None:  # the source of a switchover gets no replies, although its clients do
+            self.forwarding.tick(here and not self._has_handed_over)
+        for component in (self.check, self.throttling, self.fast_path, self.outdated, self.translator):
             if component is not None:
                 component.tick(here)
 
