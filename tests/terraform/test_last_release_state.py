@@ -21,7 +21,7 @@ def test_the_upgrade_changes_no_address_route_or_instance(tmp_path: Path) -> Non
         root.write(
             zonal={"name": "zonal", "zones": net.zones("ab")},
             single={"name": "single", "zones": {"a": net.zone(2)}, "failover": "elastic_ip"},
-            floating={"name": "floating", "zones": {"a": net.zone(3)}},
+            floating={"name": "floating", "zones": {"a": net.zone(0, route_tables={"private": net.tables[3]})}},
         )
         root.apply()
         routes, groups = root.routes(), root.aws.groups()
