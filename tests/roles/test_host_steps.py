@@ -74,7 +74,7 @@ def test_the_cluster_is_brought_into_service(play: Play, tmp_path: Path) -> None
     assert (tmp_path / "patched").read_text().strip() == PATCH
     assert (tmp_path / "read").exists()
     called = [line.split()[0] for line in (tmp_path / "calls").read_text().splitlines()]
-    assert called == ["corosync-cfgtool", "crm_node", "crm_node", *["cibadmin"] * 4, "evernat"]
+    assert called == ["corosync-cfgtool", "crm_node", "crm_node", *["cibadmin"] * 5, "evernat"]
     assert play("nat_cluster", {**wanted(tmp_path), "reread": None}).changed == 0
 
 
@@ -140,5 +140,6 @@ def test_a_changed_cib_outranks_those_in_earlier_images(play: Play, tmp_path: Pa
     options = {**wanted(tmp_path), "touch": f"{tmp_path}/accepted"}
     run = play("nat_cluster", options, cibadmin=cibadmin.replace("--upgrade)", "--upgrade | --modify)"))
     assert run.rc == 0, run.output
-    assert '--modify --xml-text <cib admin_epoch="7"/>\ncibadmin --patch' in (tmp_path / "calls").read_text()
+    calls = (tmp_path / "calls").read_text()
+    assert '--modify --xml-text <cib admin_epoch="7"/>\ncibadmin --query\ncibadmin --patch' in calls
     assert (tmp_path / "accepted").exists()
