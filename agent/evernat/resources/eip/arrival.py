@@ -83,9 +83,8 @@ class Arrival:
 
     def _has_server_failed(self) -> bool:
         """Return whether another server responds, so that an outage of EC2 is not mistaken for one of this node."""
-        attempts = (
-            _connect(FALLBACK_URL, self._settings.private_ip, CONNECT_SECONDS) for _ in range(REQUIRED_SUCCESSES)
-        )
+        source = self._settings.private_ip
+        attempts = (_connect(FALLBACK_URL, source, CONNECT_SECONDS) for _unused in range(REQUIRED_SUCCESSES))
         return all(address and not is_vpc_address(address) for address in attempts)
 
     def _why_not_forwarded(self) -> str:

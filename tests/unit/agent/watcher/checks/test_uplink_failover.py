@@ -126,7 +126,11 @@ def start(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Start:
 
     def start(has_targets: bool = False, **options: bool) -> Cluster:
         cluster = Cluster(has_targets, **options)
-        monkeypatch.setattr(Background, "begin", lambda self, here, call: cluster.begin(self, here, call))
+
+        def begin(background, here, call):
+            cluster.begin(background, here, call)
+
+        monkeypatch.setattr(Background, "begin", begin)
         cluster.run(620 if has_targets else 20)
         return cluster
 
