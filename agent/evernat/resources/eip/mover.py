@@ -32,7 +32,7 @@ from evernat.resources.eip.association import (
     next_step,
 )
 from evernat.resources.eip.client import CALL_SECONDS, STALE_SECONDS, retry_delay
-from evernat.resources.eip.renewals import Renewals
+from evernat.resources.eip.renewals import PEEK_SECONDS, Renewals
 from evernat.resources.eip.route_mover import RouteMover
 from evernat.resources.mover import Mover, retry_refused
 from evernat.state import change_marker, cutover, failed_starts, managed
@@ -169,6 +169,8 @@ class EipMover(Mover):
                 step = next_step(seen, is_here, first.association_id if first is not seen else None, reads)
                 self._log("debug", step=step, seen=str(seen))
                 if step == LOST_RACE:
+                    if self._accepts_stale:  # let the watcher see that too, or the next start would free it again
+                        self._deps.clock.sleep(min(PEEK_SECONDS + 1.0, until.left()))
                     raise MoveError(f"lost the race: {seen}", "LostRace")
                 if step == REREAD:
                     self._pause(REREAD_INTERVAL, until, "a second read of the association")
@@ -219,7 +221,7 @@ class EipMover(Mover):
 
     def _read_plain(self, until: Deadline) -> Association:
         seen: Association = self._timed("describe", until, self._deps.elastic_ip.describe)
-        self._renewals.record(seen.claim, self._now())
+        self._renewals.record(seen, self._now())
         return seen
 
     def _confirm(self, until: Deadline) -> None:

@@ -8,6 +8,11 @@ active peer changes the tag every few seconds, and even lagging reads show these
 
 from __future__ import annotations
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from evernat.resources.eip.association import Association
+
+PEEK_SECONDS = 3.0  # time between the watcher's plain reads, which begin once a fresh reading is this late
 # Reads must show no renewal for this long. A longer lag causes a needless failover in a network partition, and a longer
 # wait prolongs the downtime after a crash.
 PATIENCE_SECONDS = 28.0
@@ -21,16 +26,19 @@ class Renewals:
     def __init__(self, patience: float = PATIENCE_SECONDS) -> None:
         self._patience = patience
         self._claims: list[str] = []
+        self._association_ids = {""}
         self._unchanged_since = self._read_at = 0.0
 
     @property
     def have_ended(self) -> bool:
         return self._read_at - self._unchanged_since >= self._patience
 
-    def record(self, claim: str, now: float) -> None:
-        """Record the tag's value in a response."""
-        if now - self._read_at > MAX_GAP_SECONDS:
+    def record(self, seen: Association, now: float) -> None:
+        """Record a response. A new association after the wait shows that a live peer has taken the address back."""
+        is_reclaimed = self.have_ended and seen.association_id not in self._association_ids
+        self._association_ids.add(seen.association_id)
+        if is_reclaimed or now - self._read_at > MAX_GAP_SECONDS:
             self._claims = []
-        if claim not in self._claims:  # reads of different ages alternate between earlier values
-            self._claims, self._unchanged_since = [*self._claims[-20:], claim], now
+        if seen.claim not in self._claims:  # reads of different ages alternate between earlier values
+            self._claims, self._unchanged_since = [*self._claims[-20:], seen.claim], now
         self._read_at = now

@@ -6,7 +6,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from evernat.resources.eip.renewals import PATIENCE_SECONDS, Renewals
+from evernat.resources.eip.association import Association
+from evernat.resources.eip.renewals import PATIENCE_SECONDS, PEEK_SECONDS, Renewals
 from evernat.watcher.decision import CLAIMED, UNKNOWN
 from evernat.watcher.partition.contact import ROUND_JITTER_SECONDS
 from evernat.watcher.partition.queries import Queries
@@ -24,7 +25,6 @@ EXPIRY_POLL_SECONDS = 0.3  # time between queries as a claim expires; EC2's cloc
 # While EC2 is throttling or unavailable, the active node needs longer to write its claim. After an error, the standby
 # therefore confirms the absence of a claim with this many extra queries, this far apart.
 CONFIRMATIONS, CONFIRM_SECONDS = 2, 0.8
-PEEK_SECONDS = 3.0  # time between plain reads, which begin once a fresh reading is this late
 # While no node can write its lease, partitioned nodes take the Elastic IP from each other. They slow down each time.
 PATIENCE_FACTOR, MAX_PATIENCE_SECONDS = 4, 600.0
 
@@ -48,7 +48,7 @@ class ClaimReader:
         self._confirmations_left = 0
         self._patience = min(MAX_PATIENCE_SECONDS, PATIENCE_SECONDS * PATIENCE_FACTOR ** max(0, min(losses, 9) - 1))
         self._renewals = Renewals(self._patience)
-        self._peeks: Queries[str] = Queries("claim", None)  # the same errors are logged for the readings
+        self._peeks: Queries[Association] = Queries("claim", None)  # the same errors are logged for the readings
         self._peek_due = self._due + PEEK_SECONDS
 
     @property
@@ -90,12 +90,12 @@ class ClaimReader:
 
     def _peek(self, now: float) -> None:
         """Watch for renewals, so that lagging reads or a failing tag API cannot prevent a failover."""
-        claim = self._peeks.take()
-        if isinstance(claim, str):
-            self._renewals.record(claim, now)
+        seen = self._peeks.take()
+        if isinstance(seen, Association):
+            self._renewals.record(seen, now)
         if self._peeks.is_idle and now >= self._peek_due:
             self._peek_due = now + PEEK_SECONDS
-            self._peeks.begin(self._witness.peek_claim, now)
+            self._peeks.begin(self._witness.peek, now)
 
     def _record(self, seconds_left: float, now: float) -> None:
         if seconds_left > 0:

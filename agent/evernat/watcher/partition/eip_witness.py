@@ -77,9 +77,9 @@ class Witness:
         then = client.now() - (time.monotonic() - began)
         return ClaimReading(seen.claimed_for(instance_id, self._peer_ip, then), self._health.errors > errors)
 
-    def peek_claim(self) -> str:
-        """Return the claim tag from a read of unknown age. Its errors do not count against `read_claim`."""
-        return self._connect(PEEK_HEDGE_SECONDS, ApiHealth()).describe(CALL_SECONDS).claim
+    def peek(self) -> Association:
+        """Return a read of unknown age. Its errors do not count against `read_claim`."""
+        return self._connect(PEEK_HEDGE_SECONDS, ApiHealth()).describe(CALL_SECONDS)
 
     def reconcile_address(self, unconfirmed: bool, may_reclaim: bool) -> str:
         """Return the location of the Elastic IP (see association.py), after taking it back if `may_reclaim` is set.

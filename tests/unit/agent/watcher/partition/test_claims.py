@@ -20,7 +20,7 @@ from evernat.pacemaker import membership
 from evernat.replication import conntrackd, markers
 from evernat.replication.conntrackd import ReplicaError
 from evernat.replication.follower import MultiServiceFollower
-from evernat.resources.eip.association import HERE, WITH_PEER
+from evernat.resources.eip.association import HERE, WITH_PEER, Association
 from evernat.state.flags import HELD, PEER_UP, Flag
 from evernat.util import background
 from evernat.watcher.attributes import Attribute
@@ -82,10 +82,10 @@ class World:
     def record_disturbance(self) -> None:
         pass
 
-    def peek_claim(self) -> str:
+    def peek(self) -> Association:
         if not self.answers:
             raise OSError("no answer")
-        return ""
+        return Association("eipalloc-1")
 
     def read_claim(self) -> ClaimReading:
         self._answer("others")
