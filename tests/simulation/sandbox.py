@@ -100,7 +100,7 @@ MODELS = {
     "evernat.aws.resolver": Model(connect=lambda name, port, timeout, ip: connect_from((name, port), timeout, (ip, 0))),
     "evernat.aws.session": Model(ec2_client=lambda *_arguments, **_options: Connection(node())),
     "evernat.egress.condition": Model(is_stalled=nothing),
-    "evernat.kernel.data_path": Model(DataPath=lambda *_arguments: Model(query=nothing)),
+    "evernat.kernel.data_path": Model(DataPath=lambda *_arguments: Model(answer=lambda _verb: [])),
     "evernat.kernel.icmp": Model(),
     "evernat.kernel.netlink": Model(Netlink=lambda: contextlib.nullcontext(Model(links=nothing))),
     "evernat.kernel.netconfig": Model(
@@ -117,7 +117,7 @@ MODELS = {
         configure=lambda config: config.member.set_active(True),
         tear_down=lambda config: config.member.set_active(False),
     ),
-    "evernat.kernel.syn_probe": Model(client_address=nothing, NOT_FORWARDED="", UNTRANSLATED="", REPLY_DROPPED=""),
+    "evernat.kernel.syn_probe": Model(client_address=nothing, ProbeUnavailable=OSError),
     "evernat.pacemaker.maintenance": Model(is_on=lambda _resource: node().world.pacemaker.is_in_maintenance),
     "evernat.replication.commit": Model(Commit=nothing),
     "evernat.replication.conntrackd": Model(ReplicaError=type("Error", (Exception,), {}), run_in_background=None),

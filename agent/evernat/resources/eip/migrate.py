@@ -149,7 +149,7 @@ def _wait_for_effect(call: Call, mover: PlannedMover, arrival: Arrival) -> float
     no_traffic = arrival.wait(until, mover.confirm)
     if no_traffic:
         path_failure.record(call.settings.service_id, no_traffic)
-    elif arrival.is_observable:
+    elif not arrival.remark:
         path_failure.clear(call.settings.service_id)
     problem = no_traffic or mover.complete_routes(until)
     rollback = call.deadline.part(call.deadline.left() - SOURCE_CHECK_SECONDS)
@@ -159,7 +159,7 @@ def _wait_for_effect(call: Call, mover: PlannedMover, arrival: Arrival) -> float
         _wait_for_source(call)
         raise Failure(problem)
     _report(call, REFUSAL, problem)
-    _report(call, REMARK, _remark(arrival.is_observable, mover.routes.foreign))
+    _report(call, REMARK, _remark(arrival.remark, mover.routes.foreign))
     return until.spent()
 
 
@@ -170,9 +170,9 @@ def _wait_for_source(call: Call) -> None:
     time.sleep(min(SOURCE_CHECK_SECONDS, call.deadline.left() / 2))
 
 
-def _remark(is_observable: bool, foreign: list[str]) -> str:
+def _remark(unverified: str, foreign: list[str]) -> str:
     """Return what the operator must know about a successful switchover, or ""."""
-    remarks = [] if is_observable else ["the traffic could not be verified, because no public AWS server responds"]
+    remarks = [unverified] if unverified else []
     if foreign:
         others = f" and {len(foreign) - 1} more" if len(foreign) > 1 else ""
         remarks.append(f"the default route of {foreign[0]}{others} stays with a target outside this cluster")

@@ -8,13 +8,12 @@ completed is an objection.
 
 from __future__ import annotations
 
-import contextlib
 import time
 
 from _evernat_core import firewalls, routes
 from _evernat_core.api import ApiError
-from evernat.aws import own_interface, resolver, session, vpc
-from evernat.aws.endpoint import FALLBACK_URL, address_of, ec2_endpoint, is_vpc_address
+from evernat.aws import own_interface, public_server, resolver, session, vpc
+from evernat.aws.endpoint import ec2_endpoint
 from evernat.aws.imds import Metadata, find_instance_id
 from evernat.egress import condition
 from evernat.kernel import netconfig
@@ -70,28 +69,16 @@ def _on_path(settings: Settings) -> str:
         return ""  # the caller has just probed them
     primary = netconfig.read_primary(settings.mac_address)
     source = primary.ip if primary else ""
-    server = _reach_public_server(settings, source)
+    server = public_server.find(ec2_endpoint(settings.endpoint, settings.region), source, FIRST_CONNECT_SECONDS)
     if server is None:  # a trace that has passed is evidence for a node without a public address
         return "" if traces else "it does not reach the internet from its primary address"
     try:
         for _unused in range(CONNECTIONS):
             time.sleep(PAUSE_SECONDS)
-            resolver.connect(*server, CONNECT_SECONDS, source).close()
+            resolver.connect(server.address, server.port, CONNECT_SECONDS, source).close()
     except OSError:
         return "it loses packets too"
     return ""
-
-
-def _reach_public_server(settings: Settings, source: str) -> tuple[str, int] | None:
-    """Return the address and port at which the server of `evernat trace` responds. A VPC endpoint proves nothing."""
-    with contextlib.suppress(OSError):
-        for url in (ec2_endpoint(settings.endpoint, settings.region), FALLBACK_URL):
-            name, port = address_of(url)
-            with resolver.connect(name, port, FIRST_CONNECT_SECONDS, source) as connection:
-                address = connection.getpeername()[0]
-            if not is_vpc_address(address):
-                return address, port
-    return None
 
 
 def _in_ec2(settings: Settings) -> str:
