@@ -8,7 +8,7 @@ import yaml
 from lab import ROOT
 from lab.profiles import PROFILES
 
-from .ec2 import FOREIGN
+from .ec2 import DELETED, FOREIGN
 from .scenario import FOREVER, Fault, Scenario
 from .search import PROPAGATION_SECONDS, describe
 from .world import World
@@ -179,6 +179,21 @@ def test_a_switchover_reports_the_route_that_it_left(run):
 
 def test_a_failover_takes_a_blackhole_route(run):
     assert routes(run(Fault("operator deletes gateway"), CRASH)) == ["b"]
+
+
+def test_a_blackhole_route_is_taken_after_its_write_has_failed(run):
+    outage = Fault("api", "b", 20, failure="unavailable", action="ReplaceRoute")
+    assert routes(run(Fault("operator deletes gateway"), outage, CRASH)) == ["b"]
+
+
+def test_a_blackhole_route_is_taken_although_it_was_last_known_as_live(run):
+    outage = Fault("api", "b", 20, 150, "throttled", action="DescribeRouteTables")
+    assert routes(run(BYPASS, outage, Fault("operator deletes gateway"), CRASH)) == ["b"]
+
+
+def test_a_gateway_that_is_deleted_after_a_failover_is_only_drift(run):
+    world = run(BYPASS, CRASH, Fault("operator deletes gateway", after=60), duration=250, checks_rules=False)
+    assert routes(world) == [DELETED]
 
 
 def test_drift_repair_lets_a_failover_take_any_route(run):

@@ -21,7 +21,8 @@ UNRENEWED = "unrenewed"  # it has found that by waiting for a renewal, because n
 # The watcher's parameters that a move needs. Adding them to the resource would make Pacemaker restart it.
 PEER_ENI = "peer-eni"  # Content: the ID of the peer's ENI.
 REPAIRS_ROUTES = "repairs-routes"  # `repair_drift` includes routes
-ASSOCIATIONS, ROUTES, UNROUTED = "associations", "routes", "unrouted"  # see resources/eip/last_known.py
+# See resources/eip/last_known.py.
+ASSOCIATIONS, ROUTES, UNROUTED, SKIPPED = "associations", "routes", "unrouted", "skipped"
 
 
 class Flag:

@@ -7,7 +7,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from evernat.resources.eip.routes import Route, Target
-from evernat.state.flags import ASSOCIATIONS, ROUTES, UNROUTED, Flag
+from evernat.state.flags import ASSOCIATIONS, ROUTES, SKIPPED, UNROUTED, Flag
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -42,6 +42,13 @@ class LastKnown:
 
     def set_unrouted(self, routes: Iterable[Route]) -> None:
         self._write(UNROUTED, routes)
+
+    def skipped(self) -> list[Route]:
+        """Return the routes that the latest move to this node left to a foreign target, which may no longer exist."""
+        return [Route(*row) for row in self._read(SKIPPED, 2)]
+
+    def set_skipped(self, routes: Iterable[Route]) -> None:
+        self._write(SKIPPED, routes)
 
     def _read(self, name: str, columns: int) -> list[list[str]]:
         lines = Flag(self._allocation_id, name).read().split("\n")[:-1]  # an unfinished line is still being written

@@ -59,6 +59,7 @@ class RouteMover:
         self._default_writers: list[threading.Thread] = []
         self._nat64_writers: list[threading.Thread] = []
         self._errors_before = 0
+        self._written_for = ""  # the ENI of the latest `write`
 
     def read(self, client: Client, timeout: float) -> None:
         """Read the routes. Raise ApiError."""
@@ -96,7 +97,7 @@ class RouteMover:
         """
         until = until.part(self._deps.api_health.overdue_after(ROUTE_SECONDS))
         self.unwritten = dict.fromkeys(selected, "EC2 did not respond")
-        self._errors_before = self._deps.api_health.errors
+        self._errors_before, self._written_for = self._deps.api_health.errors, interface_id
 
         def start(route: Route) -> threading.Thread:
             thread = threading.Thread(target=self._put, args=(route, interface_id, held_at, until), daemon=True)
@@ -112,8 +113,10 @@ class RouteMover:
         """Wait for the NAT64 routes, and record for the watcher what is left to do."""
         for thread in self._nat64_writers:
             thread.join(until.left())
-        if self._default_writers or self._nat64_writers:
-            self._last_known.set_unrouted([*self.unwritten])
+        if self._written_for:
+            is_here = self._written_for == self._settings.interface_id  # as opposed to a rollback
+            self._last_known.set_unrouted([*self.unwritten] if is_here else [])
+            self._last_known.set_skipped(map(Route, self.foreign) if is_here else [])
 
     def _read_separately(self) -> None:
         try:

@@ -78,6 +78,12 @@ def foreign_tables(targets: Mapping[Route, Target], tables: Iterable[str], own_i
     return [table for table in tables if Route(table) in targets and is_foreign(targets[Route(table)])]
 
 
+def without_target(targets: Mapping[Route, Target], wanted: Iterable[Route]) -> list[Route]:
+    """Return those of the default routes that are missing, or whose target no longer exists."""
+    defaults = (route for route in wanted if not route.is_nat64)
+    return [route for route in defaults if route not in targets or targets[route].state == BLACKHOLE]
+
+
 def leading_to(
     targets: Mapping[Route, Target], tables: Sequence[str], destination: str, interface_ids: Collection[str]
 ) -> list[Route]:

@@ -102,9 +102,10 @@ class Witness:
         return HERE
 
     def reconcile_routes(self) -> bool:
-        """Point the routes that lead to the peer at this node. Return False if this node may not write them.
+        """Repoint the routes that lead to the peer, and those without a target that the latest move has left.
 
-        If they cannot be found, as with the CIB or IAM role of an earlier release, repeat the move's failed writes.
+        If the routes cannot be read, as with the CIB or IAM role of an earlier release, repeat the move's failed
+        writes. Return False if this node may not write.
         """
         client, tables, peer_id = self._connect(), self._settings.route_tables or [], self._settings.peer_interface_id
         unrouted = [route for route in self._last_known.unrouted() if route.table in tables]
@@ -118,9 +119,13 @@ class Witness:
                 raise
             return is_done
         destinations = (DEFAULT_ROUTE_CIDR, NAT64_PREFIX) if nat64.is_on() else (DEFAULT_ROUTE_CIDR,)
-        return self._repoint_all(
-            client, [route for each in destinations for route in routes.leading_to(targets, tables, each, [peer_id])]
-        )
+        to_peer = [route for each in destinations for route in routes.leading_to(targets, tables, each, [peer_id])]
+        skipped = [route for route in self._last_known.skipped() if route.table in tables]
+        broken = routes.without_target(targets, [*unrouted, *skipped])
+        is_done = self._repoint_all(client, [*dict.fromkeys([*to_peer, *broken])])
+        if is_done:
+            self._last_known.set_skipped([])  # a target that is deleted from now on is drift
+        return is_done
 
     def _repoint_all(self, client: Client, wanted: Sequence[Route]) -> bool:
         if wanted and self._is_in_maintenance():
