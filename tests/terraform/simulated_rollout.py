@@ -69,6 +69,7 @@ class World:
         self.subnets: dict[str, str] = {}  # the route table of each CIDR block, or "" for the main table
         self.main_table = ""
         self.problems: list[str] = []  # their kinds, as `evernat status` reports them
+        self.maintained: list[str] = []  # the resources in maintenance mode
         self.clients: list[str] = []  # of nat-a, in the last run of the playbook
         self.stacks: dict[str, tuple[str, float]] = {}  # by name, which is also the ID
         self._prefix = self._first_stack = ""
@@ -93,7 +94,7 @@ class World:
             cloud.HttpClient: {"request": self._signal},
             node: {"STATE_DIR": folder, "APPLIED_INVENTORY_FILE": folder / "applied",
                    "ROLLOUT_STATUS_FILE": folder / "status", "DROP_INS": {}, "BOOTSTRAP_FILE": folder / "bucket.py"},
-            route_repair.maintenance: {"is_on": lambda *_: "maintenance" in self.problems},
+            route_repair.maintenance: {"is_on": lambda resource="": resource in self.maintained},
             vpc_cache: {"CACHE_FILE": self._run_folder / "vpc"},
             change_marker: {"MARKER_FILE": str(folder / "changing")},
             cutover: {"PENDING_FILE": str(folder / "cutover")},

@@ -137,6 +137,18 @@ def test_after_a_failed_apply_only_an_address_that_never_arrived_stays_pending(
     assert cutover.pending() == pending
 
 
+def test_no_address_moves_while_its_resource_is_in_maintenance_mode(prepare: Prepare) -> None:
+    world = prepare(new_address)
+    world.is_peer_ready = False
+    world.run()
+    world.is_peer_ready, world.maintained = True, ["eip-nat-a"]
+    world.run(until_outcome=False)
+    assert world.writes == []
+    world.maintained = ["eip-nat-b"]
+    world.run(until_outcome=False)
+    assert world.writes == ["eipalloc-new"]
+
+
 # --- a killed apply
 
 
@@ -206,7 +218,7 @@ def test_a_route_to_the_standby_is_repaired_once_the_drift_check_reports_it(prep
 
 def test_no_route_is_repaired_in_maintenance_mode(prepare: Prepare) -> None:
     world = prepare(settled_in_one_zone)
-    world.routes["rtb-a"], world.problems = "eni-b", ["drift", "maintenance"]
+    world.routes["rtb-a"], world.problems, world.maintained = "eni-b", ["drift"], ["eip-nat-a"]
     world.run(90, until_outcome=False)
     assert world.routes["rtb-a"] == "eni-b"
 

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 from evernat.pacemaker import maintenance
+from evernat.pacemaker.names import Service
 from evernat.state import cutover as marker
 from rollout import clients, cutover
 from rollout.cloud import Cloud
@@ -32,8 +33,11 @@ class CutoverTracker:
         else:
             marker.end()
         self.awaited, wait = cutover.awaited_addresses(target, holders), self._waits.instances
-        is_requested = wait is not None and wait.is_open
-        return bool(self.awaited) and (is_requested or not (target.config.take_over or maintenance.is_on()))
+        if not self.awaited or (wait is not None and wait.is_open):
+            return bool(self.awaited)
+        nodes = target.config.variables["cluster_nodes"]
+        names = (node["name"] for node in nodes if node.get("allocation_id") in self.awaited)
+        return not (target.config.take_over or any(maintenance.is_on(Service(name).resource) for name in names))
 
     def _read_holders(self, target: Target, is_settled: bool) -> dict[str, str]:
         """Return the holders of those egress IPs that may be elsewhere on purpose."""

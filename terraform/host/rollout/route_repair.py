@@ -10,6 +10,7 @@ from __future__ import annotations
 import time
 
 from evernat.pacemaker import maintenance
+from evernat.pacemaker.names import Service
 from rollout import clients
 from rollout.cloud import Cloud
 from rollout.model import Json, Target
@@ -36,7 +37,7 @@ class RouteRepair:
             for node in nodes
             if interface_id and node["name"] in active and "allocation_id" in node
             if (misrouted := clients.misrouted(node, interface_id, target.variables, vpc))
-            and not maintenance.is_on(f"eip-{node['name']}")
+            and not maintenance.is_on(Service(node["name"]).resource)
         }
         addresses = self._cloud.addresses_on(interface_id) if suspects else []
         routes, now = (
