@@ -63,6 +63,26 @@ def resolve(name: str, port: int) -> list[str]:
     return _resolved[name]
 
 
+def resolve_ipv4(name: str, port: int, timeout: float) -> list[str]:
+    """Return a name's IPv4 addresses, or the cached ones if DNS fails or is late. Raises OSError or UnicodeError."""
+    found: list[str] = []
+    errors: list[Exception] = []
+
+    def look_up() -> None:
+        try:
+            answers = socket.getaddrinfo(name, port, socket.AF_INET, socket.SOCK_STREAM)
+            found.extend([str(answer[-1][0]) for answer in answers])
+        except (OSError, UnicodeError) as error:
+            errors.append(error)
+
+    lookup = threading.Thread(target=look_up, daemon=True)
+    lookup.start()
+    lookup.join(timeout)
+    if addresses := found or cached_addresses(name):
+        return addresses
+    raise errors[0] if errors else OSError(f"{name} could not be resolved within {timeout:.0f} s")
+
+
 def record_request(address: str) -> None:
     """Record a request. Once it is overdue, this process prefers other addresses until `record_response`."""
     now = time.monotonic()

@@ -412,7 +412,7 @@ def _attribute(move: Move, name: str, option: str = "--query") -> str:
     """Query or delete an attribute in which the new node reports on the switchover. Return its value, or ""."""
     command = ["attrd_updater", "--name", f"{name}{move.seen.service.suffix}", "--node", move.new, "--private", option]
     output = commands.end(commands.begin(command), Deadline(commands.ATTRD_SECONDS))[1]
-    return output.partition(' value="')[2].partition('"')[0]
+    return commands.attribute_values(output).get(move.new, "")
 
 
 def _wait(service: Service, is_over: Callable[[Cluster], bool], deadline: Deadline) -> Cluster | None:

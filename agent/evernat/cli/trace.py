@@ -12,9 +12,7 @@ import contextlib
 import ipaddress
 import json
 import os
-import socket
 import sys
-import threading
 from concurrent.futures import ThreadPoolExecutor, wait
 
 from _evernat_core.egress import WEB_PORTS
@@ -291,20 +289,4 @@ def _client(settings: Settings) -> str:
 
 def _resolve(name: str, port: int, timeout: float = DNS_SECONDS) -> list[str]:
     """Resolve a server name. Fall back to the cached addresses, because the name servers may depend on this NAT."""
-    found: list[str] = []
-    errors: list[Exception] = []
-
-    def look_up() -> None:
-        try:
-            found.extend(
-                [str(each[4][0]) for each in socket.getaddrinfo(name, port, socket.AF_INET, socket.SOCK_STREAM)]
-            )
-        except (OSError, UnicodeError) as error:
-            errors.append(error)
-
-    cached, lookup = resolver.cached_addresses(name), threading.Thread(target=look_up, daemon=True)
-    lookup.start()
-    lookup.join(OPTIONAL_DNS_SECONDS if cached else timeout)
-    if not (found or cached):
-        raise errors[0] if errors else OSError(f"{name} could not be resolved within {timeout:.0f} s")
-    return found or cached
+    return resolver.resolve_ipv4(name, port, OPTIONAL_DNS_SECONDS if resolver.cached_addresses(name) else timeout)

@@ -26,7 +26,7 @@ STDOUT_ONLY = ("cibadmin", "crm_simulate")  # the stderr of these commands is of
 PATH = "/usr/sbin:/usr/bin:/sbin:/bin"  # a non-root user's PATH lacks the sbin directories
 SHADOW_DIR = "/run"  # for crm_simulate's temporary CIB; the default directory is on disk
 SHADOW_BYTES = 1 << 20  # more than that CIB needs
-NO_MATCH_EXIT_CODE = 105  # cibadmin's exit code if an XPath matches nothing
+NO_MATCH_EXIT_CODE = 105  # the exit code of a query that matches nothing
 
 
 def begin(argv: list[str], takes_input: bool = False) -> subprocess.Popen[str] | None:
@@ -89,6 +89,17 @@ def attrd(arguments: Sequence[str], deadline: Deadline) -> tuple[bool, str]:
     """Run `attrd_updater` for at most ATTRD_SECONDS. Return whether it succeeded, and its output."""
     done = process.run(["attrd_updater", *arguments], min(ATTRD_SECONDS, deadline.left()))
     return done.returncode == 0, done.stdout
+
+
+def attribute_values(output: str) -> dict[str, str]:
+    """Return each node's value from the output of `attrd_updater --query`."""
+    return {_read(line, "host"): _read(line, "value") for line in output.splitlines() if ' value="' in line}
+
+
+def lacks_default(name: str, deadline: Deadline) -> bool:
+    """Return True if the CIB has no resource default with this name; False if the query fails."""
+    query = ["crm_attribute", "--type", "rsc_defaults", "--name", name, "--query"]
+    return process.run(query, min(ATTRD_SECONDS, deadline.left())).returncode == NO_MATCH_EXIT_CODE
 
 
 def attributes_in_cib(host: str, deadline: Deadline) -> dict[str, str] | None:

@@ -14,7 +14,7 @@ import os
 import signal
 
 from evernat.aws.endpoint import address_of, ec2_endpoint
-from evernat.pacemaker.names import HOLDER, PATH, REPLICA, WANTED, Service
+from evernat.pacemaker.names import HOLDER, PATH, REPLICA, WANTED
 from evernat.pacemaker.ocf import Call
 from evernat.util.detach import detach
 from evernat.util.lock import is_locked, last_action
@@ -138,7 +138,7 @@ def _build_uplink_check(call: Call) -> Any:
     return uplink.UplinkCheck(
         uplink.UplinkState(settings.path_holddown),
         prober.ask if targets else None,
-        UplinkNode(host, Service(_service_name(call)), settings),
+        UplinkNode(host, call.settings.service, settings),
         Attribute(settings.attribute_like(PATH), call.log),
         call.log,
         fails_over=settings.path_failover,
@@ -151,7 +151,7 @@ def _build_forwarding_check(call: Call, check: Any) -> Any:
 
     settings = call.settings
     path = DataPath(settings.data_path, settings.service_id)
-    service = _service_name(call)
+    service = call.settings.service.name
     return forwarding.Forwarding(
         settings.service_id,
         lambda: "".join(path.query("counters")),
@@ -208,7 +208,7 @@ def _build_failback(call: Call) -> Any:
     return Failback(
         call.settings.home_after,
         Attribute(call.settings.attribute_like(WANTED), call.log),
-        is_maintained=lambda: maintenance.is_on(Service(_service_name(call)).resource),
+        is_maintained=lambda: maintenance.is_on(call.settings.service.resource),
         is_starting=lambda: _is_starting(call.settings.service_id),
     )
 
@@ -219,7 +219,7 @@ def _build_node(call: Call) -> Any:
     settings, host = call.settings, call.environ.get("OCF_RESKEY_CRM_meta_on_node")
     if not host or not settings.service_id:
         return None
-    return outdated.Node(host, Service(_service_name(call)), settings.public_ip or "", settings.replication)
+    return outdated.Node(host, call.settings.service, settings.public_ip or "", settings.replication)
 
 
 def _build_outdated_check(call: Call) -> Any:
@@ -237,11 +237,6 @@ def _build_translator_check(call: Call) -> Any:
     return node and translator.TranslatorCheck(
         translator.LocalTranslator(), node, lambda: election().is_mine(), call.settings.repair, call.log
     )
-
-
-def _service_name(call: Call) -> str:
-    """Return the service's name, which is the suffix of its attribute names."""
-    return str(call.settings.attribute_like("")[1:])
 
 
 def _build_holder_recorder(call: Call) -> Any:

@@ -9,7 +9,7 @@ The agent runs the "watcher", a daemon that pings the ENI that carries client tr
 from __future__ import annotations
 
 from evernat.pacemaker import ocf
-from evernat.pacemaker.names import BARRED
+from evernat.pacemaker.names import BARRED, Service
 from evernat.pacemaker.ocf import parameter
 from evernat.util import parsers
 
@@ -142,6 +142,11 @@ class Settings(ocf.Settings):
     def service_id(self) -> str | None:
         """The ID that the agent `eip` or `eni` uses for the service: the allocation ID or the ENI ID."""
         return self.elastic_ip if self.peer_ip else self.interface_id
+
+    @property
+    def service(self) -> Service:
+        """The service's names in Pacemaker. Its own is the suffix of its attribute names."""
+        return Service(self.attribute_like("")[1:])
 
     @property
     def ip_elsewhere(self) -> str:

@@ -25,8 +25,10 @@ def publish(call: Call, name: str, text: str, node: str | None = None) -> None:
 
 def read(call: Call, name: str) -> str:
     """Return an attribute of this node, or ""."""
-    output = process.run([*_command(call, name), "--query"], min(COMMAND_SECONDS, call.deadline.left())).stdout
-    return output.partition(' value="')[2].partition('"')[0]
+    from evernat.pacemaker import commands  # the monitor action does not need it
+
+    output = commands.attrd(["--name", full_name(call, name), "--query"], call.deadline)[1]
+    return "".join(commands.attribute_values(output).values())
 
 
 def delete(call: Call, name: str) -> None:
@@ -37,6 +39,11 @@ def resource(call: Call) -> str:
     return call.environ.get("OCF_RESOURCE_INSTANCE", "")
 
 
+def full_name(call: Call, name: str) -> str:
+    """Return the name with this resource's suffix, such as remark-nat-a for eip-nat-a."""
+    return resource(call).replace("eip", name, 1)
+
+
 def run(call: Call, command: list[str]) -> None:
     """Run a command, and only log an error: the result is a brief restart, whereas a failed stop blocks failovers."""
     result = process.run(command, min(COMMAND_SECONDS, call.deadline.left()))
@@ -45,4 +52,4 @@ def run(call: Call, command: list[str]) -> None:
 
 
 def _command(call: Call, name: str) -> list[str]:
-    return ["attrd_updater", "--name", resource(call).replace("eip", name, 1)]
+    return ["attrd_updater", "--name", full_name(call, name)]

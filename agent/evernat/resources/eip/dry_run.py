@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from evernat.aws.hedging import HedgedEc2
     from evernat.resources.eip.association import Association
     from evernat.resources.eip.client import Client
+    from evernat.resources.eip.routes import Target
 
 # The nodes use tags to communicate during a network partition. A failover works without tags, so a denial of this
 # action is reported separately, with the warning below.
@@ -64,18 +65,28 @@ def refused(ec2: Ec2 | HedgedEc2, wanted: Sequence[Mapping[str, str]], timeout: 
     return errors
 
 
-def nat64_refusal(client: Client, interface_id: str, tables: Sequence[str], timeout: float) -> str:
-    """Return why a failover would leave the NAT64 routes behind, or "". Raise ApiError like `refused`."""
+def nat64_refusal(
+    client: Client,
+    interface_id: str,
+    tables: Sequence[str],
+    timeout: float,
+    known: Mapping[Route, Target] | None = None,
+) -> str:
+    """Return why a failover would leave the NAT64 routes behind, or "". Raise ApiError like `refused`.
+
+    known: the routes, if the caller has just read them.
+    """
     if not (tables and nat64.is_on()):
         return ""
     end = time.monotonic() + timeout
     try:
-        owned = routes.leading_to(client.read_routes(tables, timeout), tables, NAT64_PREFIX, nat64.interfaces())
+        targets = known or client.read_routes(tables, timeout)
     except ApiError as error:
         if error.lost or error.busy:
             raise
         errors = {"DescribeRouteTables": error}
     else:
+        owned = routes.leading_to(targets, tables, NAT64_PREFIX, nat64.interfaces())
         errors = _send(client.ec2, [routes.write(route, interface_id) for route in owned], end)
     return f"a failover to this node would not move {NAT64_PREFIX}: {format_refusals(errors)}" if errors else ""
 

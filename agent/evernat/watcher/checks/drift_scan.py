@@ -20,7 +20,6 @@ from evernat.aws.boto_format import from_xml
 from evernat.aws.filters import filtered_call
 from evernat.aws.vpc import Reader, reject_malformed
 from evernat.kernel.data_path import DataPath
-from evernat.pacemaker.names import Service
 from evernat.state import cutover, managed
 from evernat.watcher.checks import silent_clients
 from evernat.watcher.checks.forwarding import COUNTERS_PATTERN
@@ -323,7 +322,7 @@ def build_scanner(settings: Settings) -> DriftScanner:
     def may_repair(client: Ec2, kind: str, timeout: float) -> bool:
         from evernat.pacemaker import maintenance
 
-        is_managed = not maintenance.is_on(Service(settings.attribute_like("")[1:]).resource)
+        is_managed = not maintenance.is_on(settings.service.resource)
         return is_managed and mode_of(settings).may_repair(settings, client, kind, timeout)
 
     own_check = why_unfit if settings.peer_ip else None

@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import re
 import time
 
 from evernat.kernel import uptime
@@ -72,7 +71,7 @@ class Node:
         """Return the other nodes on which this service's attribute has the value."""
         query = ["--name", attribute + self._service.suffix, "--query", "--all"]
         output = commands.attrd(query, Deadline(commands.ATTRD_SECONDS))[1]
-        return [name for name in re.findall(f'host="([^"]+)" value="{value}"', output) if name != self.name]
+        return [name for name, each in commands.attribute_values(output).items() if each == value and name != self.name]
 
     def may_switch_over(self, peer: str) -> bool:
         """Return whether the peer has all connections and internet access, will stay, and could take over."""

@@ -4,10 +4,8 @@
 
 from __future__ import annotations
 
-import re
-
 from evernat.pacemaker import maintenance
-from evernat.pacemaker.commands import attrd
+from evernat.pacemaker.commands import attrd, attribute_values
 from evernat.pacemaker.names import PATH
 from evernat.util.deadline import Deadline
 from evernat.util.lock import is_locked
@@ -50,5 +48,5 @@ class UplinkNode:
 
     def _of_peer(self, attribute: str) -> int | None:
         succeeded, output = attrd(["--name", attribute, "--query", "--all"], Deadline(QUERY_SECONDS))
-        found = re.findall(r'host="([^"]+)" value="(\d+)"', output) if succeeded else ()
-        return next((int(value) for name, value in found if name != self._name), None)
+        found = attribute_values(output) if succeeded else {}
+        return next((int(value) for name, value in found.items() if name != self._name and value.isdigit()), None)

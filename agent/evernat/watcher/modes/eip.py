@@ -66,9 +66,10 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
         client, lambda: session.ec2_client(settings.region, settings.endpoint), ApiHealth(), (timeout,) * 2
     )
     elastic_ip, tables = Client(pool, str(settings.elastic_ip)), settings.route_tables or []
-    association = elastic_ip.describe(timeout)
+    association, targets = elastic_ip.describe(timeout), None
     with contextlib.suppress(ApiError):  # a failover does not depend on this read
-        tables = routes.existing_tables(elastic_ip.read_routes(tables, timeout / 4), tables)
+        targets = elastic_ip.read_routes(tables, timeout / 4)
+        tables = routes.existing_tables(targets, tables)
     if association.location(settings.private_ip, settings.ip_elsewhere) == FOREIGN:
         raise ApiError("NotOurs", f"{association}: {OUTSIDE_CLUSTER_MESSAGE}")
     calls = dry_run.calls(association, str(settings.interface_id), settings.private_ip, tables)
@@ -77,7 +78,9 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
     if fatal:
         raise ApiError(UNAUTHORIZED_CODE if UNAUTHORIZED_CODE in fatal else "Refused", dry_run.format_refusals(refused))
     problems = [f"{dry_run.TAGS_DENIED_WARNING}: {dry_run.format_refusals(refused)}"] if refused else []
-    problems.append(dry_run.nat64_refusal(elastic_ip, str(settings.interface_id), tables, end - time.monotonic()))
+    problems.append(
+        dry_run.nat64_refusal(elastic_ip, str(settings.interface_id), tables, end - time.monotonic(), targets)
+    )
     return [Finding(PERMISSIONS_KIND, problem) for problem in problems if problem]
 
 

@@ -161,7 +161,7 @@ class Witness:
         left.remove(route)
 
     def _is_in_maintenance(self) -> bool:
-        return maintenance.is_on(self._settings.attribute_like("eip"))
+        return maintenance.is_on(self._settings.service.resource)
 
     def _connect(self, delays: tuple[float, float] = HEDGE_SECONDS, health: ApiHealth | None = None) -> Client:
         settings = self._settings
