@@ -10,6 +10,7 @@ import existing_zones
 import pytest
 from names import lab_name
 
+from lab.cluster import wait_for
 from lab.lab import Delays, Lab, LabSettings
 from lab.pair import Pair
 from lab.services import Services
@@ -19,6 +20,14 @@ pytestmark = pytest.mark.zones
 DELAYS = Delays(api=0.05, association=1.0, route=1.0)
 
 
+def route_to_gateway(lab: Lab) -> dict[str, str]:
+    """Return the arguments for a default route of the first AZ's clients to a live target outside the cluster."""
+    in_vpc = [{"Name": "attachment.vpc-id", "Values": [lab.account.vpc_id]}]
+    (gateway,) = lab.ec2.describe_internet_gateways(Filters=in_vpc)["InternetGateways"]
+    table = lab.account.zones[0].private_route_table_id
+    return {"RouteTableId": table, "DestinationCidrBlock": "0.0.0.0/0", "GatewayId": gateway["InternetGatewayId"]}
+
+
 @pytest.fixture(scope="module")
 def services() -> Iterator[Services]:
     with Lab(LabSettings(name=lab_name("existing"), zones=2, delays=DELAYS)) as lab:
@@ -26,6 +35,7 @@ def services() -> Iterator[Services]:
         pair.install()
         inventory = lab.state / "existing-zones.yml"
         inventory.write_text(existing_zones.inventory(lab, existing_zones.make(lab)))
+        lab.ec2.create_route(**route_to_gateway(lab))  # the first run must take it
         lab.operator.playbook("evernat.aws.configure", "-i", str(inventory))
         yield Services(pair)
 
@@ -47,3 +57,20 @@ def test_all_connections_live_on_when_a_host_loses_its_power(services: Services)
     assert own.outage_ms > 0
     assert own.is_unharmed(10_000), own
     assert other.is_unharmed(), other
+
+
+def test_a_failover_during_a_later_run_leaves_an_operators_route(services: Services) -> None:
+    lab, name = services.lab, existing_zones.NAMES[0]
+    services.wait_settled()
+    (standby, active), route = lab.pair(), route_to_gateway(lab)
+    assert services.holders()[name] != name
+    lab.ec2.replace_route(**route)
+    services.pair.run(standby, "touch", "/run/evernat-rollout")
+    lab.power_cut(active)
+
+    def journal() -> str:
+        return services.pair.run(standby, "journalctl", "--boot", "--identifier", f"eip(eip-{name})")
+
+    wait_for("the start leaves the route", lambda: "stays with a target outside" in journal(), 60, journal)
+    (table,) = lab.ec2.describe_route_tables(RouteTableIds=[route["RouteTableId"]])["RouteTables"]
+    assert route["GatewayId"] in [each.get("GatewayId") for each in table["Routes"]]

@@ -25,7 +25,7 @@ from evernat.pacemaker import ocf
 from evernat.resources.eip import claim_tags, client, dry_run, migrate, mover
 from evernat.resources.eip.association import FOREIGN, HERE, UNASSOCIATED, WITH_PEER, Association
 from evernat.resources.eip.client import Client
-from evernat.resources.eip.planned_mover import PlannedMover
+from evernat.resources.eip.switchover_mover import SwitchoverMover
 from evernat.state.flags import HELD, LEAVING, UNCLAIMED, Flag
 from evernat.util.deadline import Deadline
 from evernat.watcher.checks.drift_scan import DriftScanner, Outcome
@@ -47,7 +47,7 @@ def time(monkeypatch: pytest.MonkeyPatch) -> VirtualClock:
 def settings_of(host: str) -> Any:
     other = B if host == A else A
     return SimpleNamespace(
-        service_id=EIP, allocation_id=EIP, elastic_ip=EIP, attribute_like=str,
+        service_id=EIP, allocation_id=EIP, elastic_ip=EIP, service=SimpleNamespace(resource="eip"),
         interface_id=PLACES[host][0], private_ip=PLACES[host][1], peer_ip=PLACES[other][1],
         route_tables=[TABLE],
     )  # fmt: skip
@@ -63,7 +63,7 @@ def witness_on(host: str, ec2: Any, monkeypatch: pytest.MonkeyPatch) -> Witness:
     return witness
 
 
-def start_on(host: str, ec2: Any, time: VirtualClock, log: Recorder, answers: bool = False) -> PlannedMover:
+def start_on(host: str, ec2: Any, time: VirtualClock, log: Recorder, answers: bool = False) -> SwitchoverMover:
     deps: Any = SimpleNamespace(
         elastic_ip=Client(ec2, EIP),
         api_health=hedging.ApiHealth(),
@@ -73,7 +73,7 @@ def start_on(host: str, ec2: Any, time: VirtualClock, log: Recorder, answers: bo
         instance_id=lambda timeout: host,
     )
     call: Any = SimpleNamespace(settings=settings_of(host), action="start", log=log)
-    return PlannedMover(call, deps)
+    return SwitchoverMover(call, deps)
 
 
 # --- a start
@@ -376,7 +376,7 @@ def test_a_move_to_the_host_that_serves_already_is_done(
     settings = SimpleNamespace(**{**vars(settings_of(B)), **vars(config)})
     for module, name, stand_in in (
         (migrate, "Lock", lambda *_unused: contextlib.nullcontext()),
-        (PlannedMover, "check", lambda *_unused: None),
+        (SwitchoverMover, "check", lambda *_unused: None),
         (migrate, "_record_success", ended.append),
         (migrate.attributes, "publish", lambda *_unused: None),
         (migrate.attributes, "read", lambda *_unused: "none"),

@@ -138,17 +138,17 @@ class Client:
             if not error.stale:
                 raise
             try:
-                return self._find_place(error, interface_id, end) == (interface_id, private_ip)
+                return self._locate(error, interface_id, end) == (interface_id, private_ip)
             except ApiError as cause:
                 raise error from cause
         return True
 
-    def _find_place(self, rejection: ApiError, author: str, end: float) -> tuple[str, str]:
+    def _locate(self, rejection: ApiError, author: str, end: float) -> tuple[str, str]:
         """Return the ENI and private address of the association that has caused a rejection."""
         words = (word.strip(".,'") for word in rejection.message.split())
         named = next((word for word in words if word.startswith(ASSOCIATION_ID_PREFIX)), "")
-        if place := self._last_known.places().get(named):
-            return place
+        if address := self._last_known.addresses().get(named):
+            return address
         if not named:
             seen = self.describe_consistent(author, end - time.monotonic())
             return seen.interface_id, seen.private_ip
@@ -166,7 +166,7 @@ class Client:
         if item is None:
             raise ApiError("InvalidAllocationID.NotFound", f"there is no {self.allocation_id} in {self.ec2.region}")
         seen = _association(item)
-        self._last_known.add_place(seen.association_id, seen.interface_id, seen.private_ip)
+        self._last_known.add_association(seen.association_id, seen.interface_id, seen.private_ip)
         return seen
 
     def is_replaced(self, interface_id: str, private_ip: str) -> bool:
@@ -195,7 +195,7 @@ class Client:
         """Associate the Elastic IP if it is free or `from_other` is set. Return the association ID."""
         response = self.ec2.ask(associate(self.allocation_id, interface_id, private_ip, from_other), timeout)
         association_id = responses.required(response, "associationId")
-        self._last_known.add_place(association_id, interface_id, private_ip)
+        self._last_known.add_association(association_id, interface_id, private_ip)
         return association_id
 
     def put_route(self, route: Route, interface_id: str, timeout: float) -> None:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 GIVE_UP_SECONDS = 30.0  # if the write keeps failing for this long, the reads count
 
 
-class _Knowledge:
+class _Confirmed:
     """What EC2 has confirmed since the last disturbance."""
 
     def __init__(self) -> None:
@@ -39,12 +39,12 @@ class Confirmation:
     """Whether one private address has the Elastic IP."""
 
     def __init__(self, interface_id: str, private_ip: str) -> None:
-        self._place = interface_id, private_ip
-        self._known = _Knowledge()
+        self._address = interface_id, private_ip
+        self._known = _Confirmed()
 
     def invalidate(self) -> None:
         """Record a disturbance, after which the peer may have the Elastic IP. Safe to call from any thread."""
-        self._known = _Knowledge()
+        self._known = _Confirmed()
 
     def record_move(self, previous: Association) -> None:
         """Record that this node has just replaced an association with its own."""
@@ -53,11 +53,11 @@ class Confirmation:
 
     def needs_write(self, seen: Association) -> bool:
         """Return whether the last result is outdated, or this read contradicts it."""
-        return self._known.is_contradicted(seen, seen.leads_to(*self._place))
+        return self._known.is_contradicted(seen, seen.leads_to(*self._address))
 
     def is_here(self, client: Client, seen: Association, timeout: float = CALL_SECONDS) -> bool:
         """Return the answer, given a read that may be stale. A free address becomes associated here. Raise ApiError."""
-        known, is_shown_here = self._known, seen.leads_to(*self._place)
+        known, is_shown_here = self._known, seen.leads_to(*self._address)
         if not known.is_contradicted(seen, is_shown_here):
             known.failing_since = None
             return bool(known.is_here)
@@ -65,7 +65,7 @@ class Confirmation:
             known.is_here, known.failing_since = is_shown_here, None
             return is_shown_here
         try:
-            is_here = client.keep(*self._place, timeout)
+            is_here = client.keep(*self._address, timeout)
         except ApiError:
             known.failing_since = known.failing_since or time.monotonic()
             raise

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Callable
 
 from evernat.aws import session
 from evernat.aws.hedging import HEDGE_SECONDS, ApiHealth, HedgedEc2
-from evernat.pacemaker import membership
+from evernat.pacemaker import commands, membership
 from evernat.replication.commit import Commit
 from evernat.resources import dependencies as common_dependencies
 from evernat.resources.eip import claim_tags
@@ -36,6 +36,7 @@ class Dependencies(common_dependencies.Dependencies):
         )
         self.are_members = membership.are_members
         self.count_joins = membership.count_joins
+        self.lacks_default = commands.lacks_default
         # A commit loads the peer's replicated connections into the kernel. `link` selects the conntrackd instance,
         # `service_id` identifies the Elastic IP, and `data_path` is the command that manages the NAT rules.
         self.commit = partial(Commit, service=settings.service_id, link=settings.link, data_path=settings.data_path)

@@ -21,11 +21,11 @@ class LastKnown:
     def __init__(self, allocation_id: str) -> None:
         self._allocation_id = allocation_id
 
-    def places(self) -> dict[str, tuple[str, str]]:
+    def addresses(self) -> dict[str, tuple[str, str]]:
         """Return the ENI and private address of the recent associations, by ID. An association never changes them."""
         return {row[0]: (row[1], row[2]) for row in self._read(ASSOCIATIONS, 3)}
 
-    def add_place(self, association_id: str, interface_id: str, private_ip: str) -> None:
+    def add_association(self, association_id: str, interface_id: str, private_ip: str) -> None:
         rows, row = self._read(ASSOCIATIONS, 3), [association_id, interface_id, private_ip]
         if association_id and row not in rows:
             self._write(ASSOCIATIONS, [*rows, row][-MAX_ASSOCIATIONS:])

@@ -24,7 +24,7 @@ from evernat.pacemaker.ocf import Call, Failure
 from evernat.resources.eip import attributes, cleanup, mirror, resend
 from evernat.resources.eip.arrival import MAX_PROPAGATION_SECONDS, Arrival, choose_server
 from evernat.resources.eip.dependencies import Dependencies
-from evernat.resources.eip.planned_mover import PlannedMover
+from evernat.resources.eip.switchover_mover import SwitchoverMover
 from evernat.state import failed_starts, moves, path_failure
 from evernat.state.flags import ARRIVING, LEAVING, Flag
 from evernat.util.lock import Lock
@@ -32,8 +32,8 @@ from evernat.util.lock import Lock
 if TYPE_CHECKING:
     from evernat.resources.eip.settings import Settings
 
-HAND_BACK_SECONDS = 10.0  # the part of the action's timeout left for a rollback
-RESERVE_SECONDS = MAX_PROPAGATION_SECONDS + HAND_BACK_SECONDS  # and for the wait before it
+ROLLBACK_SECONDS = 10.0  # the part of the action's timeout left for a rollback
+RESERVE_SECONDS = MAX_PROPAGATION_SECONDS + ROLLBACK_SECONDS  # and for the wait before it
 # After a rollback, the source's watcher needs this long to confirm its Elastic IP. Until then Pacemaker would stop it.
 SOURCE_CHECK_SECONDS = 3.0
 RETURN_SECONDS = 6.0  # time for a rollback to take effect
@@ -61,7 +61,7 @@ def migrate_from(call: Call, deps: Dependencies | None = None) -> int:
     deps = deps or Dependencies(settings)
     began = deps.clock.now()
     config = settings.link_config()
-    mover = PlannedMover(call, deps)
+    mover = SwitchoverMover(call, deps)
     with Lock(settings.service_id, call.deadline.part(LOCK_SECONDS), "start"):
         if _is_here(settings, deps):
             mirror.disable(settings.mark)
@@ -139,13 +139,13 @@ def _target(call: Call) -> str | None:
     return call.environ.get("OCF_RESKEY_CRM_meta_migrate_target")
 
 
-def _wait_for_effect(call: Call, mover: PlannedMover, arrival: Arrival) -> float:
+def _wait_for_effect(call: Call, mover: SwitchoverMover, arrival: Arrival) -> float:
     """Wait until the traffic and the routes have arrived, and return the seconds waited.
 
     Otherwise roll back and raise Failure. If that is impossible, this node stays active, because it has the Elastic IP,
     and only `evernat move` fails.
     """
-    until = call.deadline.part(call.deadline.left() - HAND_BACK_SECONDS)
+    until = call.deadline.part(call.deadline.left() - ROLLBACK_SECONDS)
     no_traffic = arrival.wait(until, mover.confirm)
     if no_traffic:
         path_failure.record(call.settings.service_id, no_traffic)
@@ -153,7 +153,7 @@ def _wait_for_effect(call: Call, mover: PlannedMover, arrival: Arrival) -> float
         path_failure.clear(call.settings.service_id)
     problem = no_traffic or mover.complete_routes(until)
     rollback = call.deadline.part(call.deadline.left() - SOURCE_CHECK_SECONDS)
-    if problem and mover.hand_back(lambda: not arrival.connects(), rollback):
+    if problem and mover.roll_back(lambda: not arrival.connects(), rollback):
         if no_traffic:
             attributes.publish(call, OUTAGE, f"{until.spent():.0f}")
         _wait_for_source(call)

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Move an Elastic IP, and the default routes of its clients' route tables, to this node.
 
-The Pacemaker resource agent `eip` uses this for failovers; planned_mover.py extends it for switchovers. Each node has
-its own ENI, so the Elastic IP can move between Availability Zones. Only the node that has the Elastic IP writes routes.
+The Pacemaker resource agent `eip` uses this for failovers; switchover_mover.py extends it. Each node has its own ENI,
+so the Elastic IP can move between Availability Zones. Only the node that has the Elastic IP writes routes.
 association.py explains which node wins if both try to take it. The watcher completes a move that stops halfway
 (watcher/partition/reconciler.py).
 
@@ -22,7 +22,8 @@ from _evernat_core.api import UNAUTHORIZED_CODE, ApiError, retry_api_call
 from _evernat_core.eni_move import MoveError
 from evernat.kernel import netconfig
 from evernat.pacemaker import membership
-from evernat.resources.eip import claim_tags
+from evernat.pacemaker.names import HOLDER
+from evernat.resources.eip import attributes, claim_tags
 from evernat.resources.eip.association import (
     ALREADY_HERE,
     FOREIGN,
@@ -139,8 +140,13 @@ class EipMover(Mover):
     def take(self, fenced: bool, until: Deadline) -> Outcome:
         self._find_own_id(until.part(INSTANCE_ID_SECONDS))
         seen = retry_refused(lambda: self._move(fenced, until), self.failed, self._log, self._deps.clock)
-        # The playbook `configure` makes no AWS calls, so it relies on the first start to switch the routes.
-        return self._finish(seen, until, managed.read_tool() == managed.CONFIGURE and change_marker.is_set())
+        return self._finish(seen, until, takes_foreign=self._is_first_deployment(until))
+
+    def _is_first_deployment(self, until: Deadline) -> bool:
+        """Return whether the playbook `configure`, which makes no AWS calls, needs this start to switch the routes."""
+        if managed.read_tool() != managed.CONFIGURE or not change_marker.is_set():
+            return False
+        return self._deps.lacks_default(attributes.full_name(self._call, HOLDER), until)
 
     def wait_until_here(self, until: Deadline) -> bool:
         return netconfig.wait_for_link(self._settings.mac_address, until.part(LINK_SECONDS)) is not None
@@ -161,7 +167,7 @@ class EipMover(Mover):
         give_way = until.part(failed_starts.step_timeout(GIVE_WAY_SECONDS, self.failed))
         while True:
             try:
-                seen = self._read(until, is_first=first is None)
+                seen = self._read(until, first is None, fenced)
                 first, self._read_at = first or seen, self._now()
                 reads = reads + 1 if seen.association_id == last else 1
                 last = seen.association_id
@@ -191,7 +197,7 @@ class EipMover(Mover):
                     0.0 if error.stale and errors == 1 else retry_delay(errors, self._random), until, str(error)
                 )
 
-    def _read(self, until: Deadline, is_first: bool) -> Association:
+    def _read(self, until: Deadline, is_first: bool, fenced: bool) -> Association:
         """Read the association. A recent mark by the watcher saves a consistent read, unless EC2 has failed since.
 
         The same errors may have delayed the peer's claim until now.
@@ -212,7 +218,7 @@ class EipMover(Mover):
         except ApiError as error:
             # If only the mark fails, waiting for it could prevent the failover for good.
             seen = self._read_plain(until)
-            if not (self._has_peer_stopped or self._renewals.have_ended):
+            if not (fenced or self._has_peer_stopped or self._renewals.have_ended):
                 raise
             self._log("warning", reason=f"continuing with EC2 reads that may be stale: {error}")
             self._accepts_stale = True

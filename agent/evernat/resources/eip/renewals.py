@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 PEEK_SECONDS = 3.0  # time between the watcher's plain reads, which begin once a fresh reading is this late
 # Reads must show no renewal for this long. A longer lag causes a needless failover in a network partition, and a longer
 # wait prolongs the downtime after a crash.
-PATIENCE_SECONDS = 28.0
+RENEWAL_WAIT_SECONDS = 28.0
 # A longer gap between two responses is an EC2 outage, in which the peer could not have renewed anything.
 MAX_GAP_SECONDS = 22.0
 
@@ -23,15 +23,15 @@ MAX_GAP_SECONDS = 22.0
 class Renewals:
     """The claims that plain reads have shown."""
 
-    def __init__(self, patience: float = PATIENCE_SECONDS) -> None:
-        self._patience = patience
+    def __init__(self, wait_seconds: float = RENEWAL_WAIT_SECONDS) -> None:
+        self._wait_seconds = wait_seconds
         self._claims: list[str] = []
         self._association_ids = {""}
         self._unchanged_since = self._read_at = 0.0
 
     @property
     def have_ended(self) -> bool:
-        return self._read_at - self._unchanged_since >= self._patience
+        return self._read_at - self._unchanged_since >= self._wait_seconds
 
     def record(self, seen: Association, now: float) -> None:
         """Record a response. A new association after the wait shows that a live peer has taken the address back."""

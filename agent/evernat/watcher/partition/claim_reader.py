@@ -7,7 +7,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from evernat.resources.eip.association import Association
-from evernat.resources.eip.renewals import PATIENCE_SECONDS, PEEK_SECONDS, Renewals
+from evernat.resources.eip.renewals import PEEK_SECONDS, RENEWAL_WAIT_SECONDS, Renewals
 from evernat.watcher.decision import CLAIMED, UNKNOWN
 from evernat.watcher.partition.contact import ROUND_JITTER_SECONDS
 from evernat.watcher.partition.queries import Queries
@@ -26,7 +26,7 @@ EXPIRY_POLL_SECONDS = 0.3  # time between queries as a claim expires; EC2's cloc
 # therefore confirms the absence of a claim with this many extra queries, this far apart.
 CONFIRMATIONS, CONFIRM_SECONDS = 2, 0.8
 # While no node can write its lease, partitioned nodes take the Elastic IP from each other. They slow down each time.
-PATIENCE_FACTOR, MAX_PATIENCE_SECONDS = 4, 600.0
+WAIT_FACTOR, MAX_WAIT_SECONDS = 4, 600.0
 
 
 class ClaimReader:
@@ -46,8 +46,8 @@ class ClaimReader:
         self._is_claimed: bool | None = None
         self._had_errors = False
         self._confirmations_left = 0
-        self._patience = min(MAX_PATIENCE_SECONDS, PATIENCE_SECONDS * PATIENCE_FACTOR ** max(0, min(losses, 9) - 1))
-        self._renewals = Renewals(self._patience)
+        self._wait_seconds = min(MAX_WAIT_SECONDS, RENEWAL_WAIT_SECONDS * WAIT_FACTOR ** max(0, min(losses, 9) - 1))
+        self._renewals = Renewals(self._wait_seconds)
         self._peeks: Queries[Association] = Queries("claim", None)  # the same errors are logged for the readings
         self._peek_due = self._due + PEEK_SECONDS
 
@@ -82,7 +82,7 @@ class ClaimReader:
             if outcome.seconds_left > 0 or self.is_unclaimed:
                 self._peek_due = self._due + PEEK_SECONDS
             if outcome.seconds_left > 0:
-                self._renewals = Renewals(self._patience)
+                self._renewals = Renewals(self._wait_seconds)
         self._peek(now)
         if self._queries.is_idle and now >= self._due and not self._is_starting():  # a start makes its own query
             self._due = now + min(MAX_QUERY_SECONDS, max(MIN_QUERY_SECONDS, self._contact.silent_for(now) / 10))

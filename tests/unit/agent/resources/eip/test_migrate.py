@@ -51,7 +51,7 @@ class Bench:
         monkeypatch.setattr(cleanup, "SOURCE_NODE_FILE", f"{tmp_path}/{{}}.moved")
         monkeypatch.setattr(migrate, "Lock", lambda *_unused: nullcontext())
         self.mover = SimpleNamespace(check=Mock(), switch_over=self._take)
-        monkeypatch.setattr(migrate, "PlannedMover", lambda call, tools: self.mover)
+        monkeypatch.setattr(migrate, "SwitchoverMover", lambda call, tools: self.mover)
         monkeypatch.setattr(migrate.attributes, "publish", self._step(UNDONE[1]))
         monkeypatch.setattr(migrate.attributes, "read", lambda call, name: "")
         monkeypatch.setattr(migrate, "choose_server", lambda settings: "https://ec2.example")

@@ -25,13 +25,13 @@ from evernat.kernel import netconfig, netlink
 from evernat.kernel.netconfig import PermanentLinkConfig, View
 from evernat.kernel.netlink import Address, Link, Route, Rule
 from evernat.pacemaker import commands, ocf
-from evernat.resources.eip import claim_tags, cleanup, mover, planned_mover, route_mover
+from evernat.resources.eip import claim_tags, cleanup, mover, route_mover, switchover_mover
 from evernat.resources.eip.agent import AGENT
 from evernat.resources.eip.association import ALREADY_HERE, LOST_RACE, REREAD, TAKE_OVER, Association, next_step
 from evernat.resources.eip.client import Client
-from evernat.resources.eip.planned_mover import PlannedMover
 from evernat.resources.eip.routes import ACTIVE, Target
 from evernat.resources.eip.routes import Route as ClientRoute
+from evernat.resources.eip.switchover_mover import SwitchoverMover
 from evernat.state import change_marker, cutover, managed
 from evernat.state.flags import HELD, PEER_UP, UNCLAIMED, Flag
 from evernat.util.deadline import Deadline
@@ -146,7 +146,7 @@ class Bench:
         self.deps = tools
         call = ocf.Call("start", environ, AGENT.settings_of(environ), Deadline(60), log)  # type: ignore[arg-type]
         Flag(EIP, UNCLAIMED).set()  # as the watcher does before it allows a failover
-        self.service = PlannedMover(call, tools)
+        self.service = SwitchoverMover(call, tools)
 
     def take(self, fenced: bool = False) -> Any:
         return self.service.take(fenced, Deadline(30, self.clock.now))
@@ -505,7 +505,7 @@ def test_only_a_lasting_error_ends_a_switchover(bench, action, code):
     made.ec2.errors[action], began = [code] * 999, made.clock.now()
     with pytest.raises(ocf.Failure, match=code):
         made.switch_over()
-    assert made.clock.now() - began <= planned_mover.RETRY_SECONDS
+    assert made.clock.now() - began <= switchover_mover.RETRY_SECONDS
     assert (made.ec2.place[2], Flag(EIP, HELD).is_set()) == (PEER, False)
     made.ec2.errors[action] = [code]
     made.switch_over()
@@ -861,16 +861,26 @@ def test_a_start_leaves_a_pending_route_to_the_deployment(bench: Any) -> None:
     assert node.ec2.routes == {TABLES[1]: OWN_ENI}
 
 
+@pytest.mark.parametrize("is_first", [False, True])
 @pytest.mark.parametrize("is_deploying", [False, True])
 @pytest.mark.parametrize("tool", managed.TOOLS)
-def test_only_the_playbook_configure_has_a_start_take_a_route_from_a_gateway(bench, monkeypatch, tool, is_deploying):
+def test_only_the_first_run_of_configure_takes_a_route_from_a_gateway(bench, monkeypatch, tool, is_deploying, is_first):
     monkeypatch.setattr(managed, "read_tool", lambda: tool)
     monkeypatch.setattr(change_marker, "is_set", lambda: is_deploying)
     monkeypatch.setattr(route_mover, "threading", SimpleNamespace(Thread=InlineThread))
     node = bench()
+    node.deps.lacks_default = lambda name, deadline: is_first
     node.ec2.targets = {ClientRoute(TABLES[0]): Target(ACTIVE)}
     node.take()
-    assert [*node.ec2.routes] == (TABLES if is_deploying and tool == managed.CONFIGURE else TABLES[1:])
+    assert [*node.ec2.routes] == (TABLES if is_first and is_deploying and tool == managed.CONFIGURE else TABLES[1:])
+
+
+def test_a_failing_tag_api_does_not_delay_a_start_after_fencing(bench):
+    node = bench(PEER)
+    node.ec2.health.record_error(False)  # which requires a consistent read
+    node.ec2.errors["mark"] = ["RequestLimitExceeded"] * 1000
+    node.take(fenced=True)
+    assert node.ec2.calls.count("mark") == 1
 
 
 class InlineThread(threading.Thread):

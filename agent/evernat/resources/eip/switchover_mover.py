@@ -37,7 +37,7 @@ CONFIRM_SECONDS = 5.0  # a switchover that is slow to take effect reads the asso
 PAUSED_SECONDS = 1.5  # a longer time between two calls of `confirm` may have let the peer fail over
 
 
-class PlannedMover(EipMover):
+class SwitchoverMover(EipMover):
     """The mover on the target of a switchover."""
 
     def __init__(self, call: Call, deps: Dependencies) -> None:
@@ -88,7 +88,6 @@ class PlannedMover(EipMover):
         while self.routes.unwritten and until.left() > 0:
             with contextlib.suppress(ApiError):
                 self.routes.prefetch()
-                self._confirmation.invalidate()
                 self._require_address(until.left())
                 held_at, selected = self._now(), self.routes.select(self._peer_interface_id(self._source))
                 left = [route for route in selected if route in self.routes.unwritten]
@@ -101,7 +100,7 @@ class PlannedMover(EipMover):
         others = f" and {len(unwritten) - 1} more" if len(unwritten) > 1 else ""
         return f"the route {unwritten[0][0]}{others} did not move: {unwritten[0][1]}"
 
-    def hand_back(self, has_left: Callable[[], bool], until: Deadline) -> bool:
+    def roll_back(self, has_left: Callable[[], bool], until: Deadline) -> bool:
         """Return the Elastic IP and the routes to the source. Return False if EC2 or the source is unavailable."""
         source = self._source
         self._confirmation.invalidate()
