@@ -7,6 +7,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 from unittest.mock import Mock
+from xml.etree.ElementTree import fromstring
 
 import pytest
 
@@ -110,3 +111,12 @@ def test_maintenance_mode_suspends_the_repair_of_addresses_and_routes(made, monk
     made._allowed, client = ["source_dest_check", "elastic_ip", "route"], Mock()
     made._repair(client, [Finding(kind, "differs", {"Action": kind}) for kind in made._allowed], 0.0)
     assert [call.args[0]["Action"] for call in client.ask.call_args_list] == made._allowed[: 1 if is_on else 3]
+
+
+def test_no_route_is_repaired_while_the_peer_has_the_elastic_ip(environ):
+    more = {"peer_ip": "10.0.3.100", "elastic_ip": "eipalloc-0123456789abcdef0", "repair_drift": "route"}
+    settings = agent.AGENT.settings_of({**environ, **{f"OCF_RESKEY_{name}": more[name] for name in more}})
+    address = "<associationId>eipassoc-1</associationId><privateIpAddress>10.0.3.100</privateIpAddress>"
+    client = Mock(**{"ask.return_value": fromstring(f"<r><addressesSet><item>{address}</item></addressesSet></r>")})
+    drift_scan.build_scanner(settings)._repair(client, [Finding("route", "differs", {"Action": "ReplaceRoute"})], 0.0)
+    assert [call.args[0]["Action"] for call in client.ask.call_args_list] == ["DescribeAddresses"]
