@@ -74,6 +74,8 @@ class Node:
         if not parameters["Action"].startswith("Describe"):
             latency += self.world.profile.write_seconds
         for end, fault in list(self.api_faults):
+            if fault.spares_dry_runs and "DryRun" in parameters:
+                continue
             if end > self.world.clock.now and fault.action in ("", parameters["Action"], subject(parameters)):
                 latency = max(latency, fault.latency)
                 if fault.failure and self.world.dice.random() < fault.share:

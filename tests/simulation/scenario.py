@@ -22,8 +22,8 @@ class Fault(NamedTuple):
     """One fault. `kind` names a method of injector.Injector, and `nodes` has one letter for each affected node.
 
     after: the seconds since the previous fault began, or the next call of this EC2 action.
-    failure, share, action, once, latency: for an API fault, what happens to which calls. `action` may also be a tag
-        key or the destination of a route.
+    failure, share, action, once, latency, spares_dry_runs: for an API fault, what happens to which calls. `action` may
+        also be a tag key or the destination of a route.
     """
 
     kind: str
@@ -35,6 +35,7 @@ class Fault(NamedTuple):
     action: str = ""
     once: bool = False
     latency: float = 0.0
+    spares_dry_runs: bool = False
 
     def __str__(self):
         changed = (f"{name}={value}" for name, value in self._asdict().items() if value != getattr(Fault(""), name))

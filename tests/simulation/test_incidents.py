@@ -109,6 +109,13 @@ def test_no_lasting_state_repeats_an_association(run, faults):
     assert not [at for at, _node, action in world.calls if action == "AssociateAddress" and at > 80]
 
 
+@pytest.mark.parametrize(("seconds", "moves"), [(FOREVER, "abab"), (400, "ababa")])
+def test_a_failback_moves_the_address_only_once_while_just_the_dry_runs_of_its_routes_pass(run, seconds, moves):
+    outage = Fault("api", "ab", seconds, 30, "unavailable", action="ReplaceRoute", spares_dry_runs=True)
+    world = run(SWITCHOVER, outage, home_after=30, duration=900, checks_rules=False)
+    assert (owners(world), routes(world)) == (moves, [moves[-1]])
+
+
 # --- switchovers
 
 

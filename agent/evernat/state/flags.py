@@ -22,7 +22,7 @@ UNRENEWED = "unrenewed"  # it has found that by waiting for a renewal, because n
 PEER_ENI = "peer-eni"  # Content: the ID of the peer's ENI.
 REPAIRS_ROUTES = "repairs-routes"  # `repair_drift` includes routes
 # See resources/eip/last_known.py.
-ASSOCIATIONS, ROUTES, UNROUTED, SKIPPED = "associations", "routes", "unrouted", "skipped"
+ASSOCIATIONS, ROUTES, UNROUTED, SKIPPED, STUCK = "associations", "routes", "unrouted", "skipped", "stuck"
 
 
 class Flag:

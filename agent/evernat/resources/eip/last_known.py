@@ -7,7 +7,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from evernat.resources.eip.routes import Route, Target
-from evernat.state.flags import ASSOCIATIONS, ROUTES, SKIPPED, UNROUTED, Flag
+from evernat.state.flags import ASSOCIATIONS, ROUTES, SKIPPED, STUCK, UNROUTED, Flag
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -49,6 +49,13 @@ class LastKnown:
 
     def set_skipped(self, routes: Iterable[Route]) -> None:
         self._write(SKIPPED, routes)
+
+    def stuck(self) -> list[Route]:
+        """Return the routes that could not be written in the latest switchover to this node."""
+        return [Route(*row) for row in self._read(STUCK, 2)]
+
+    def set_stuck(self, routes: Iterable[Route]) -> None:
+        self._write(STUCK, routes)
 
     def _read(self, name: str, columns: int) -> list[list[str]]:
         lines = Flag(self._allocation_id, name).read().split("\n")[:-1]  # an unfinished line is still being written

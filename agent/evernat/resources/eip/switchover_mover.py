@@ -18,6 +18,7 @@ from evernat.resources.eip import routes
 from evernat.resources.eip.association import OUTSIDE_CLUSTER_MESSAGE, Association
 from evernat.resources.eip.client import CALL_SECONDS
 from evernat.resources.eip.confirmation import Confirmation
+from evernat.resources.eip.last_known import LastKnown
 from evernat.resources.eip.mover import INSTANCE_ID_SECONDS, EipMover
 from evernat.resources.mover import retry_refused
 from evernat.state import nat64
@@ -44,6 +45,7 @@ class SwitchoverMover(EipMover):
         super().__init__(call, deps)
         self._source = Association(self._settings.allocation_id)
         self._confirmation = Confirmation(self._settings.interface_id, self._settings.private_ip)
+        self._last_known = LastKnown(self._settings.allocation_id)
         self._checked_at = self._running_at = 0.0
 
     def check(self, why_unfit: Callable[[float], str], until: Deadline) -> None:
@@ -94,6 +96,7 @@ class SwitchoverMover(EipMover):
                 self.routes.write(left, self._settings.interface_id, held_at, until)
                 self.routes.finish(until)
             self._deps.clock.sleep(min(PAUSE_SECONDS, deadline.left()))  # also lets a written route take effect
+        self._last_known.set_stuck([*self.routes.unwritten])
         unwritten = [*self.routes.unwritten.items()]
         if not unwritten:
             return ""
@@ -122,19 +125,28 @@ class SwitchoverMover(EipMover):
         return True
 
     def _check_routes(self, until: Deadline) -> None:
-        """Read the routes, and dry-run one write. The drift check covers the permissions for the other tables."""
+        """Read the routes, and dry-run one write. The drift check covers the permissions for the other tables.
+
+        A dry run can pass while the write fails. A route that failed the last switchover is therefore really written,
+        to the source, or each retry of a failback would move the Elastic IP here and back.
+        """
         client = self._deps.elastic_ip
         try:
             self.routes.read(client, until.left())
         except ApiError as error:
             if error.code != UNAUTHORIZED_CODE or nat64.is_on():  # a role from before NAT64 may lack this permission
                 raise
-        for route in self.routes.select(self._peer_interface_id(self._source))[:1]:
-            try:
-                client.ec2.dry_run(routes.write(route, self._settings.interface_id), until.left())
-            except ApiError as error:
-                if not routes.is_gone(error):
-                    raise
+        source_id = self._peer_interface_id(self._source)
+        selected = self.routes.select(source_id)
+        stuck = [route for route in self._last_known.stuck() if route in selected]
+        try:
+            if selected:
+                client.ec2.dry_run(routes.write(selected[0], self._settings.interface_id), until.left())
+            if stuck and source_id:
+                client.put_route(stuck[0], source_id, until.left())
+        except ApiError as error:
+            if not routes.is_gone(error):
+                raise
 
     def _require_address(self, timeout: float) -> None:
         """Fail unless this node has the Elastic IP. Raise ApiError if that is unknown."""
