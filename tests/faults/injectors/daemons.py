@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import os
 import signal
+import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -23,6 +24,7 @@ DAEMONS = (
 
 MEMORY_PLAY = 2 << 20  # the normal fluctuation from connections and operations, in bytes
 FILES_PLAY = 8  # an EC2 check opens one or two sockets
+WARM_UP_SECONDS = 30.0  # a new watcher loads its EC2 client and the CA certificates in its first drift check
 
 Daemon = Literal[DAEMONS]  # type: ignore[valid-type]
 
@@ -49,6 +51,8 @@ def stop_process(scene: Scene, instance: str, *, daemon: Daemon) -> Iterator[Non
 @injector
 def left_alone(scene: Scene) -> Iterator[None]:
     """Inject nothing. Raise LabError at the end if a daemon has restarted, or leaked memory or file descriptors."""
+    youngest = min(age(pid) for (_host, daemon), pid in _daemons(scene) if daemon == "watcher")
+    time.sleep(max(0.0, WARM_UP_SECONDS - youngest))
     before = {key: usage(pid) for key, pid in _daemons(scene)}
     yield
     after = {key: usage(pid) for key, pid in _daemons(scene)}
@@ -74,6 +78,12 @@ def usage(pid: int) -> Usage:
     """Read a process's usage from the kernel. Raise OSError if it does not exist."""
     pages = int(Path(f"/proc/{pid}/statm").read_text().split()[1])
     return Usage(pid, pages * os.sysconf("SC_PAGE_SIZE"), len(os.listdir(f"/proc/{pid}/fd")))
+
+
+def age(pid: int) -> float:
+    """Return the seconds since a process started."""
+    ticks = int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[19])
+    return time.clock_gettime(time.CLOCK_BOOTTIME) - ticks / os.sysconf("SC_CLK_TCK")
 
 
 def growth(before: Usage, after: Usage) -> Iterator[str]:
