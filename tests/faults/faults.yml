@@ -18,6 +18,17 @@ subsets:
       "C1-daemon-killed[pacemaker-execd,KILL]", "C1-watcher-killed[holder]", C2-corosync-killed, C3, N3-holder-isolated, N3-nothing-between,
       A2-api-down-at-takeover, A3-throttled-at-takeover, A5, A6, E5-moved, E9, "K1-rules-flushed[holder]", K2, K5-primary-link-down,
       "K7-conntrackd-killed[holder]"]
+  # The cases of `zones` that do not apply to three nodes. A release runs the others in three AZs.
+  two_nodes:
+    multi_az: [N3-nothing-between, Z3-zones-cut-clock-off, Z3-zones-cut-holder-without-api, Z3-zones-cut-old-answers, Z3-zones-cut-storm,
+      Z8-corosync-killed-alone]
+  # One case for each way in which a node is fenced, or must not be.
+  fencing:
+    eni: [H1-power-cut, H2-standby-power-cut, H4-pause-long, "H5-pause-short[holder]", H8-both-power-cut, C2-corosync-killed, C4-standby-mode,
+      N1-ring-cut, "N1-ring-cut-without-api[both]", N3-holder-isolated, "N8-heals-at-fencing[10]"]
+  soak:
+    elastic_ip: &soak [L1-left-alone, N3-nothing-between]
+    eni: *soak
 
 # --- H: instances ---
 

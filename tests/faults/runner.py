@@ -56,6 +56,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     try:
         table = cases.load(options.topology, options.hosts)
         chosen = [] if options.random else choose(table, options.case, options.subset, options.variant)
+        if options.one_variant is not None:
+            chosen = one_variant_each(chosen, options.one_variant)
         if options.long:
             chosen = long_forms(chosen, options.long)
         if options.sweep:
@@ -208,6 +210,14 @@ def choose(table: Table, names: Sequence[str], subset: str | None, variant: str)
     return found
 
 
+def one_variant_each(chosen: Sequence[Case], turn: int) -> list[Case]:
+    """Return one variant of each case. Consecutive turns select all variants in rotation."""
+    variants: dict[str, list[Case]] = {}
+    for case in chosen:
+        variants.setdefault(case.id.partition("[")[0], []).append(case)
+    return [group[turn % len(group)] for group in variants.values()]
+
+
 def long_forms(chosen: Sequence[Case], seconds: float) -> list[Case]:
     """Return the long form of each case that has one. Raise CaseError if none has."""
     found = [cases.long_form(case, seconds) for case in chosen if case.has_long_form]
@@ -323,6 +333,9 @@ def _options(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser.add_argument("--topology", choices=cases.TOPOLOGIES, help="default: elastic_ip, or eni with --fencing")
     parser.add_argument(
         "--services", action="store_true", help="--topology multi_az, with --subset zones unless you select cases"
+    )
+    parser.add_argument(
+        "--one-variant", type=int, metavar="TURN", help="run one variant of each case; another TURN selects others"
     )
     parser.add_argument("--resume", action="store_true", help="skip the cases that have a passing history in --out")
     parser.add_argument(

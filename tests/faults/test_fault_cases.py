@@ -225,6 +225,13 @@ def test_the_subset_of_ci_has_each_group_that_is_begun(topology: str, groups: st
     assert {one.row[0] for one in runner.choose(case.load(topology), [], "ci", "off")} >= set(groups)
 
 
+def test_the_subset_two_nodes_has_what_three_nodes_cannot_run() -> None:
+    def selected(hosts: int, subset: str) -> set[str]:
+        return {one.id for one in runner.choose(case.load("multi_az", hosts), [], subset, "off")}
+
+    assert selected(2, "two_nodes") == selected(2, "zones") - selected(3, "zones")
+
+
 @pytest.mark.parametrize(("topology", "hosts"), CLUSTERS)
 def test_each_case_applies_or_is_listed_with_a_reason(topology: str, hosts: int) -> None:
     table = case.load(topology, hosts)

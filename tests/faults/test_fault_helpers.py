@@ -461,6 +461,13 @@ def test_cases_are_chosen_by_name_row_or_pattern() -> None:
     assert set(names(subset="ci")) < set(names())
 
 
+def test_one_variant_of_each_case_is_chosen_and_the_turns_cover_all() -> None:
+    chosen = runner.choose(case.load(), ["H1", "H5", "N6-ring-lossy"], None, "off")
+    turns = [[one.id for one in runner.one_variant_each(chosen, turn)] for turn in range(3)]
+    assert turns[1] == ["H1-power-cut", "H5-pause-short[standby]", "N6-ring-lossy[10]"]
+    assert {name for turn in turns for name in turn} == {one.id for one in chosen}
+
+
 def test_a_soak_has_the_cases_that_can_last() -> None:
     chosen = runner.long_forms(runner.choose(case.load(), ["N1", "N3", "N9"], None, "off"), 600)
     assert {one.row for one in chosen} == {"N1", "N3", "N9"}
