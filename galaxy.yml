@@ -43,6 +43,7 @@ build_ignore:
   - ruff.toml
   - mypy.ini
   - pytest.ini
+  - test-requirements.txt
   - "*.tar.gz"
   - pair.yml
   - "*.pyc"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Validation of settings.router_egress, so that a bad allow list fails the plan. checks.tf reports local.egress_problems.
-# The instances parse the list with plugins/plugin_utils/_egress/, and tests/terraform/test_egress_input.py compares both.
+# The instances parse the list with plugins/plugin_utils/_egress/, and tests/emulator/terraform/test_egress_input.py compares both.
 # Only the instances check the encoded length of an international name.
 
 # The structure.

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # The IAM role of the NAT instances, with the permissions to fail over, replace themselves and use the cluster's bucket.
-# tests/terraform/test_parity.py compares its policy with the one that the Ansible playbook `site` creates.
+# tests/emulator/terraform/test_parity.py compares its policy with the one that the Ansible playbook `site` creates.
 
 locals {
   # The roles trim these settings, because a value from file() ends with a newline.

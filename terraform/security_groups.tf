@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # The security groups of the NAT instances: "hosts" for their primary ENIs, and "nat" for the ENIs that carry client traffic.
-# tests/terraform/test_parity.py compares their rules with those that the playbook `site` creates.
+# tests/emulator/terraform/test_parity.py compares their rules with those that the playbook `site` creates.
 
 locals {
   # The port range on which conntrackd replicates connections. Three or more instances form a ring, in which each pair of

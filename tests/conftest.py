@@ -1,54 +1,72 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Make `ansible_collections.evernat.aws` importable from a plain checkout, as ansible-test does from its own tree."""
+"""Set up the imports, the markers and the time limits of all tests, and report what a test needs but lacks."""
 
 from __future__ import annotations
 
-import importlib.util
 import os
+import shutil
 import sys
-import tempfile
 import threading
 import time
 from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).resolve().parent.parent
+from tests.support import import_paths
+from tests.support.import_paths import ROOT
+
+MARKERS = (
+    "root: needs root, for namespaces, mounts and cgroups",
+    "ci: runs in CI. This is the default, except in SLOW_DIRECTORIES",
+    "slow: does not run in CI. CONTRIBUTING.md lists the changes that call for it",
+)
+ROOT_DIRECTORIES = ("netns", "e2e", "kernel")
+SLOW_DIRECTORIES = ("e2e", "kernel", "harness/lab")
+# The programs that tests with the marker `root` need, and their Debian packages.
+PROGRAMS = {
+    "ip": "iproute2", "nft": "nftables", "iptables": "iptables", "conntrack": "conntrack", "mmdebstrap": "mmdebstrap",
+}  # fmt: skip
 END_SECONDS = 120.0  # time for the process to exit after the last test
 # Set by tests/run: the Unix time after which no test starts, and the file that lists the omitted tests.
 TESTS_END, TESTS_LEFT_OUT = float(os.environ.get("TESTS_END") or "inf"), os.environ.get("TESTS_LEFT_OUT")
 
 
-def _is_importable() -> bool:
-    try:
-        return importlib.util.find_spec("ansible_collections.evernat.aws") is not None
-    except ModuleNotFoundError:
-        return False
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption(
+        "--topology", choices=("elastic_ip", "eni"), help="run tests/e2e/cluster on this topology only; default: both"
+    )
 
 
-def _link_collections() -> tempfile.TemporaryDirectory[str]:
-    """Create a directory `ansible_collections` with symlinks to this checkout and the virtualenv's amazon.aws."""
-    tree = tempfile.TemporaryDirectory(prefix="evernat-collections-")
-    collections = Path(tree.name) / "ansible_collections"
-    (collections / "evernat").mkdir(parents=True)
-    (collections / "evernat" / "aws").symlink_to(ROOT)
-    amazon = Path(sys.prefix) / "collections" / "ansible_collections" / "amazon"
-    if amazon.is_dir():
-        (collections / "amazon").symlink_to(amazon)
-    sys.path.insert(0, tree.name)
-    return tree
+def pytest_configure(config: pytest.Config) -> None:
+    """Register the markers here, because ansible-test does not read pytest.ini."""
+    for marker in MARKERS:
+        config.addinivalue_line("markers", marker)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Add the markers that follow from a test's directory, before -m selects by them."""
+    for item in items:
+        if _is_in(item, ROOT_DIRECTORIES):
+            item.add_marker("root")
+        if not (item.get_closest_marker("ci") or item.get_closest_marker("slow")):
+            item.add_marker("slow" if _is_in(item, SLOW_DIRECTORIES) else "ci")
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
     """Check a test's preconditions before its fixtures run, because some take minutes."""
-    if item.get_closest_marker("root") and os.geteuid() != 0:
-        pytest.fail("it makes namespaces or hosts: run it as root (sudo ./tests/run FILE)", pytrace=False)
+    if item.get_closest_marker("root"):
+        file = item.nodeid.partition("::")[0]
+        if os.geteuid() != 0:
+            pytest.fail(f"This test needs root, to create namespaces. Run: sudo ./tests/run {file}", pytrace=False)
+        if missing := [package for program, package in PROGRAMS.items() if not shutil.which(program)]:
+            pytest.fail(f"This test needs {', '.join(missing)} from Debian. Run: ./tests/run {file}", pytrace=False)
     if TESTS_LEFT_OUT and time.time() >= TESTS_END:
         with open(TESTS_LEFT_OUT, "a", encoding="utf-8") as names:
             names.write(f"{item.nodeid}\n")
-        pytest.skip("the minutes of TESTS_MINUTES were over")
+        pytest.skip("the time limit TESTS_MINUTES has expired")
 
 
 @pytest.hookimpl(trylast=True)
@@ -65,6 +83,10 @@ def pytest_unconfigure() -> None:
         _TREE.cleanup()
 
 
+def _is_in(item: pytest.Item, directories: tuple[str, ...]) -> bool:
+    return any(item.path.is_relative_to(ROOT / "tests" / name) for name in directories)
+
+
 def _end(status: int) -> None:
     left = [thread.name for thread in threading.enumerate() if not thread.daemon]
     if "PYTEST_XDIST_WORKER" in os.environ and left == [threading.main_thread().name]:
@@ -73,6 +95,17 @@ def _end(status: int) -> None:
     os._exit(status)
 
 
-_TREE = None if _is_importable() else _link_collections()
-if str(ROOT) not in sys.path:
-    sys.path.insert(0, str(ROOT))
+def _prepend(variable: str, folder: Path) -> None:
+    folders = os.environ[variable].split(os.pathsep) if os.environ.get(variable) else []
+    if str(folder) not in folders:
+        os.environ[variable] = os.pathsep.join([str(folder), *folders])
+
+
+try:
+    _TREE = import_paths.link_collections()
+except LookupError as missing_collection:
+    raise pytest.UsageError(str(missing_collection)) from None
+import_paths.add_node_programs()
+# The tests start programs of this checkout and of this virtualenv, which need not be activated.
+_prepend("PYTHONPATH", ROOT)
+_prepend("PATH", Path(sys.executable).parent)

@@ -20,7 +20,7 @@ CORES="2.18 2.19 2.20 2.21 2.22"
 UNITS_OF_CORE=tests/unit/plugins/
 ASKS_CORE=(--test ansible-doc --test compile --test import --test runtime-metadata --test validate-modules)
 # Create, reapply and remove a cluster of each topology. The oldest ansible-core uses the `ansible` release with amazon.aws 11.3.0.
-USES_AMAZON=(tests/roles/test_lifecycle.py tests/roles/test_services.py)
+USES_AMAZON=(tests/emulator/ansible/test_lifecycle.py tests/emulator/ansible/test_services.py)
 OLDEST_BUNDLE=14.0.0
 OF_ANSIBLE_TEST=(tests/unit tests/sanity tests/config.yml)
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Emulate spread placement groups. tests/lab/test_conformance_placement.py names the sources."""
+"""Emulate spread placement groups. tests/harness/lab/test_conformance_placement.py names the sources."""
 
 from __future__ import annotations
 

@@ -15,9 +15,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from agent_world import install_agent
-from debian_files import unpacked
 from lxml import etree
+
+from tests.support.debian_files import unpacked
+from tests.support.netns.agent_world import install_agent
 
 SCHEMAS = {
     "resource-agents": ("resource-agents", "usr/share/resource-agents/metadata.rng"),

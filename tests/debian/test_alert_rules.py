@@ -9,9 +9,9 @@ import subprocess
 from pathlib import Path
 
 import pytest
-import server
 
-ROOT = Path(__file__).resolve().parents[2]
+from lab import ROOT
+from tests.support import prometheus as server
 
 
 def test_the_alerts_come_and_go_when_they_should() -> None:

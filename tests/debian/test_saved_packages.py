@@ -11,10 +11,10 @@ import shutil
 import subprocess
 import tarfile
 
-import apply  # noqa: F401  it puts the agents' library on the path
 import pytest
 from rollout.packages import unpack_mirror
-from signed_repository import INDEX, sign
+
+from tests.support.terraform.signed_repository import INDEX, sign
 
 pytestmark = pytest.mark.skipif(not shutil.which("gpg-agent"), reason="needs Debian's packages gpg and gpg-agent")
 GENUINE, PLANTED = b"the genuine package", b"the planted package"

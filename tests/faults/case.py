@@ -18,8 +18,9 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from conditions import CONDITIONS
-from injectors import REGISTRY, fits
+
+from tests.faults.conditions import CONDITIONS
+from tests.faults.injectors import REGISTRY, fits
 
 FOLDER = Path(__file__).parent
 GROUPS = {"H": 13, "C": 8, "N": 9, "A": 10, "I": 3, "E": 12, "K": 7, "S": 2, "L": 2, "Z": 8}

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from history import Event
+from tests.faults.history import Event
 
 SLACK = 10.0  # seconds added to a downtime limit, which only tests that recovery happens, also on a busy machine
 UNSEEN = 1.0  # the tolerated delay of kernel events, in seconds

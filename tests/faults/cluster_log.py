@@ -7,9 +7,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Sequence
 
-from history import Event
-
 from lab.journal import Entry
+from tests.faults.history import Event
 
 BEGINNING = "evernat-faults"  # the syslog tag with which the observer marks the start of a history
 ASKED = re.compile(r"Requesting local execution of ([\w-]+) operation for ([\w-]+) on ")

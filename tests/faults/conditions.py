@@ -8,13 +8,12 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from scene import Scene
-
 from lab.cluster import Stays, crm_mon, parse, told_by, wait_for, wait_settled
 from lab.hosts.errors import HostError, HostTimeout
 from lab.pair import hosts_with
 from lab.services import Services
 from lab.vpc.traffic import Traffic
+from tests.faults.scene import Scene
 
 HOME_SECONDS = 8.0  # a switchover ends a few seconds after the address has moved
 

@@ -11,13 +11,12 @@ import time
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
-from history import History
-from scene import Scene
-
 from lab import journal
 from lab.aws.settings import OPERATOR_SECRET_KEY
 from lab.hosts.host import Host
 from lab.lab import LabError
+from tests.faults.history import History
+from tests.faults.scene import Scene
 
 FOLDERS = ("etc", "run", "var")
 AUTHKEY = "etc/corosync/authkey"

@@ -15,20 +15,18 @@ from dataclasses import asdict
 from types import TracebackType
 from typing import Any
 
-import cluster_log
-import leaks
-from case import Step
-from history import Event, History
-from injectors import REGISTRY
-from kernel_state import DataPath, Watch
-from scene import Scene
-
 from lab.account import FLOATING_ADDRESS
 from lab.aws.hooks import Hooks
 from lab.aws.snapshot import InstanceRecord, InterfaceRecord
 from lab.hosts.errors import HostError
 from lab.journal import entries, since
 from plugins.module_utils._traffic.record import Record
+from tests.faults import cluster_log, leaks
+from tests.faults.case import Step
+from tests.faults.history import Event, History
+from tests.faults.injectors import REGISTRY
+from tests.faults.kernel_state import DataPath, Watch
+from tests.faults.scene import Scene
 
 
 class Observer(Hooks):

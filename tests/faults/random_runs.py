@@ -16,8 +16,8 @@ from collections.abc import Generator
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from case import Case, Expect, Step
-from injectors import DAEMONS
+from tests.faults.case import Case, Expect, Step
+from tests.faults.injectors import DAEMONS
 
 ROW = "L2"
 ALONE = 0.5  # the share of faults without a second fault

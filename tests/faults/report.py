@@ -9,10 +9,9 @@ import statistics
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from html import escape
 
-import results
-from results import Result
-
 from plugins.module_utils._traffic import svg
+from tests.faults import results
+from tests.faults.results import Result
 
 WIDTH, HEIGHT, BAR = 360, 46, 10  # of a picture, and of a bar in it
 FAULTS, PACKETS, SCALE = 2, 17, 42  # the vertical offsets of the bars and the scale

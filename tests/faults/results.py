@@ -8,9 +8,9 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from typing import Any
 
-import checker
-import services.checker
-from history import Event
+from tests.faults import checker
+from tests.faults.history import Event
+from tests.faults.services import checker as services_checker
 
 
 @dataclass(frozen=True)
@@ -47,7 +47,7 @@ class Result:
 def of(events: Sequence[Event], history: str, seconds: float) -> Result:
     """Check a history and summarize it."""
     run = events[0]
-    judge: Any = services.checker if "services" in run else checker
+    judge: Any = services_checker if "services" in run else checker
     found = judge.check(events)
     head = {"case": run["case"], "title": run["title"], "row": run["row"], "fencing": run["fencing"]}
     texts = tuple(map(str, found))

@@ -23,22 +23,18 @@ from multiprocessing.connection import Connection
 from multiprocessing.process import BaseProcess
 from pathlib import Path
 
-import case as cases
-import history
-import random_runs
-import report
-import results
-import services.stage
-from case import ELASTIC_IP, ENI, MULTI_AZ, Case, CaseError, Table
-from results import Result
-from stage import CONNECTIONS, NAT64_ON, Stage, StageError, build
-
 from lab.hosts.errors import HostError
 from lab.lab import OUT, LabError
 from lab.operator import PlaybookFailed
 from lab.profiles import PROFILES
 from lab.vpc.fabric import FabricError
 from lab.vpc.traffic import TrafficError
+from tests.faults import case as cases
+from tests.faults import history, random_runs, report, results
+from tests.faults.case import ELASTIC_IP, ENI, MULTI_AZ, Case, CaseError, Table
+from tests.faults.results import Result
+from tests.faults.services import stage as services_stage
+from tests.faults.stage import CONNECTIONS, NAT64_ON, Stage, StageError, build
 
 INTERRUPTED = 130  # the shell's exit code for Ctrl-C
 
@@ -104,7 +100,7 @@ def _play_on_a_pair(play: Callable[..., None], played: list[Result], options: ar
     """Deploy a cluster, run the cases on it, and return the exit code."""
     try:
         zones = options.hosts if options.topology == MULTI_AZ else 1
-        make = build if options.topology == ENI else functools.partial(services.stage.build, zones=zones)
+        make = build if options.topology == ENI else functools.partial(services_stage.build, zones=zones)
         with make(
             options.name, options.variant, options.release, options.extra_vars, PROFILES[options.profile]
         ) as stage:

@@ -15,12 +15,6 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from case import ENI, Case, Step
-from conditions import CONDITIONS, Wait
-from history import Event, History, closed, write
-from observer import Observer
-from scene import Scene
-
 from lab import journal
 from lab.account import FLOATING_ADDRESS
 from lab.cluster import Stays, wait_for
@@ -31,6 +25,11 @@ from lab.profiles import Profile
 from lab.vpc.traffic import Traffic, TrafficError, TrafficSettings
 from plugins.module_utils._traffic.record import Record
 from plugins.module_utils._traffic.waiting import RESUME_MARGIN_SECONDS, recovery_timeout
+from tests.faults.case import ENI, Case, Step
+from tests.faults.conditions import CONDITIONS, Wait
+from tests.faults.history import Event, History, closed, write
+from tests.faults.observer import Observer
+from tests.faults.scene import Scene
 
 START_SECONDS = 30.0
 TRAFFIC_SECONDS = 3600.0  # the client's maximum run time, long enough for playbooks

@@ -13,10 +13,11 @@ from pathlib import Path
 import atheris
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path[:1] = [str(ROOT / folder) for folder in ("agent", "plugins/module_utils", "tests/unit/agent")]
+sys.path[:1] = [str(ROOT / folder) for folder in ("agent", "plugins/module_utils", ".")]
 
 with atheris.instrument_imports(include=["evernat", "_evernat_core"]):
-    from egress import invariants, samples
+    from tests.support.node import egress_invariants as invariants
+    from tests.support.node import egress_samples as samples
 
 CORPUS = ROOT / "tests/output/fuzz-egress"
 HEADER_BYTES = 7  # of an input: where to cut the data, and three pairs of offset and length

@@ -4,17 +4,13 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterator
 
 import pytest
 
-from lab import ROOT
 from lab.hosts import image
 from lab.pc import nat_host
-
-sys.path.extend([str(ROOT / "tests/agent"), str(ROOT / "agent"), str(ROOT / "plugins/module_utils")])
-from egress_cases import ALLOW
+from tests.support.netns.egress_cases import ALLOW
 
 EGRESS_VARIANTS = [
     {"name": f"{kind}-{mode}", "fast_path": True, "egress": {"mode": mode, "allow": ALLOW}, **topology}

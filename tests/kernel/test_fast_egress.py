@@ -9,25 +9,24 @@ import shlex
 from collections.abc import Iterator
 
 import pytest
-from client_and_server import SERVER
-from egress_cases import CASES, curl, outcome
-from egress_servers import DOWNLOAD_BYTES, GOOD, NETWORK, RESOLVER
-from test_fast_path import ROUTER, SECONDS, SERVICES, SHARED, Fast, connected
 
 from lab import ROOT
 from lab.hosts.wait import wait_until
 from lab.pc import disk
 from lab.pc.nat_host import NatHost
-
-pytestmark = pytest.mark.root
+from tests.support.kernel.client_and_server import SERVER
+from tests.support.kernel.fast_path import ROUTER, SECONDS, SERVICES, SHARED, Fast, connected
+from tests.support.netns.egress_cases import CASES, curl, outcome
+from tests.support.netns.egress_servers import DOWNLOAD_BYTES, GOOD, NETWORK, RESOLVER
 
 FOLDER, RESOLVING, UNIT = "/run/egress-test", "/etc/netns/client", "/run/systemd/system/evernat-egress.service"
-PROGRAMS = ("agent/egress_cases.py", "agent/egress_servers.py", "kernel/in_pc/egress_client.py")
+MODULES = ("tests/support/netns/egress_cases.py", "tests/support/netns/egress_servers.py")
+CLIENT = "tests/kernel/in_pc/egress_client.py"
 START = f"""
 ip -n server route add local {NETWORK} dev lo
 ip -n vpc route add {NETWORK} via {SERVER}
 for each in client server; do ip -n $each link set eth0 gso_max_segs 1; done
-ip netns exec server python3 {FOLDER}/egress_servers.py {FOLDER} >{FOLDER}/servers 2>&1 &
+ip netns exec server python3 {FOLDER}/tests/support/netns/egress_servers.py {FOLDER} >{FOLDER}/servers 2>&1 &
 until [ -s {FOLDER}/servers ]; do sleep 0.2; done
 mkdir -p {RESOLVING}
 echo nameserver {RESOLVER} >{RESOLVING}/resolv.conf
@@ -53,8 +52,9 @@ rm -rf {FOLDER} {RESOLVING} {UNIT}
 @pytest.fixture(scope="module", params=[SHARED, SERVICES])
 def network(host: NatHost, request: pytest.FixtureRequest) -> Iterator[Fast]:
     host.shell(f"mkdir {FOLDER}; cp -r {disk.OTHER}/{request.param}-enforce {FOLDER}/files")
-    for program in (ROOT / "tests" / name for name in PROGRAMS):
-        host.shell(f"printf %s {shlex.quote(program.read_text())} >{FOLDER}/{program.name}")
+    host.shell(f"mkdir -p {FOLDER}/tests/support/netns")
+    for source, target in (*zip(MODULES, MODULES), (CLIENT, "egress_client.py")):
+        host.shell(f"printf %s {shlex.quote((ROOT / source).read_text())} >{FOLDER}/{target}")
     yield from connected(host, Fast(host, request.param, f"{FOLDER}/files"))
 
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the table of tests/agent/nat64_cases.py on Debian's kernels with the fast path, and with each release's TAYGA."""
+"""Run the table of nat64_cases.py on Debian's kernels with the fast path, and with each release's TAYGA."""
 
 from __future__ import annotations
 
@@ -9,21 +9,19 @@ import gzip
 from pathlib import Path
 
 import pytest
-from nat64_cases import CASES
-from small_clusters import CLUSTERS, render_nat64
-from test_fast_traffic import SECONDS, SOURCES
 
 from lab import ROOT
 from lab.pc import disk
 from lab.pc.nat_host import NatHost
-
-pytestmark = pytest.mark.root
+from tests.support.kernel.sources import SECONDS, SOURCES
+from tests.support.netns.nat64_cases import CASES
+from tests.support.netns.small_clusters import CLUSTERS, render_nat64
 
 NAT64_SOURCES = (
     "lab/vpc/dns64.py",
     "roles/router/files/nat64_connections.py",
-    "tests/agent/nat64_vpc.py",
-    "tests/agent/nat64_cases.py",
+    "tests/support/netns/nat64_vpc.py",
+    "tests/support/netns/nat64_cases.py",
 )
 
 
@@ -53,7 +51,7 @@ def test_the_role_has_removed_nat64(host: NatHost) -> None:
 
 @pytest.mark.parametrize("case", CASES)
 def test_nat64(host: NatHost, folder: Path, case: str) -> None:
-    argv = ["python3", str(ROOT / "tests/agent/nat64_cases.py"), str(folder), case]
+    argv = ["python3", str(ROOT / "tests/support/netns/nat64_cases.py"), str(folder), case]
     environment = {"PYTHONPATH": f"{ROOT}:/usr/lib/ocf/lib/evernat-current", "PATH": f"{folder}:/usr/sbin:/usr/bin"}
     done = host.pc.run(argv, environment, SECONDS)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -12,13 +12,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from client_and_server import LINKED
 
 from lab.account import FLOATING_ADDRESS
 from lab.pc import disk
 from lab.pc.nat_host import ADDRESS, GATEWAY, PEER, NatHost
-
-pytestmark = pytest.mark.root
+from tests.support.kernel.client_and_server import LINKED
 
 TAKEOVERS = 12  # in a row
 SECONDS = 60.0  # for each: a PC on a busy machine is slow

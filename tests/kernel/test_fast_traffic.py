@@ -1,30 +1,18 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the table of tests/agent/traffic_cases.py on Debian's kernels, which have the fast path and the tc filters."""
+"""Run the table of traffic_cases.py on Debian's kernels, which have the fast path and the tc filters."""
 
 from __future__ import annotations
 
 from pathlib import Path
 
 import pytest
-from small_clusters import CLUSTERS, render
-from traffic_cases import CASES
 
 from lab import ROOT
 from lab.pc.nat_host import NatHost
-
-pytestmark = pytest.mark.root
-
-SECONDS = 600.0  # a VM on a busy machine is slow
-SOURCES = (
-    "lab/__init__.py",
-    "lab/netns.py",
-    "lab/vpc/icmp.py",
-    "roles/router/files/connections.py",
-    "tests/agent/data_path.py",
-    "tests/agent/small_vpc.py",
-    "tests/agent/traffic_cases.py",
-)
+from tests.support.kernel.sources import SECONDS, SOURCES
+from tests.support.netns.small_clusters import CLUSTERS, render
+from tests.support.netns.traffic_cases import CASES
 
 
 @pytest.fixture(scope="module", params=["elastic_ip", "iptables", "two_azs"])
@@ -39,6 +27,6 @@ def folder(host: NatHost, request: pytest.FixtureRequest, tmp_path_factory: pyte
 
 @pytest.mark.parametrize("case", CASES)
 def test_traffic(host: NatHost, folder: Path, case: str) -> None:
-    argv = ["python3", str(ROOT / "tests/agent/traffic_cases.py"), str(folder), case]
+    argv = ["python3", str(ROOT / "tests/support/netns/traffic_cases.py"), str(folder), case]
     done = host.pc.run(argv, {"PYTHONPATH": f"{ROOT}:/usr/lib/ocf/lib/evernat-current"}, SECONDS)
     assert done.returncode == 0, done.stdout + done.stderr

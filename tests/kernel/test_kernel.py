@@ -13,8 +13,6 @@ from lab.account import FLOATING_ADDRESS
 from lab.pc import disk
 from lab.pc.nat_host import SERVICE_ADDRESS, SERVICE_MARK, NatHost
 
-pytestmark = pytest.mark.root
-
 PLUGS = 20
 ROUTER = "/usr/local/sbin/evernat-router"
 CLIENT, GATEWAY, SERVER = "10.0.2.5", "10.0.2.1", "192.0.2.10"

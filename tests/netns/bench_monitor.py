@@ -48,9 +48,8 @@ def bench() -> dict[str, dict[str, float]]:
     import statistics
     from pathlib import Path
 
-    here = Path(__file__).resolve()
-    sys.path[:0] = [str(here.parent), str(here.parents[2])]
-    import agent_world
+    sys.path[0] = str(Path(__file__).resolve().parents[2])
+    from tests.support.netns import agent_world
 
     with agent_world.world() as world:
         started = world.agent("a", "start")

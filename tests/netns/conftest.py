@@ -4,15 +4,11 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterator
 
-import agent_world
 import pytest
 
-from lab import ROOT
-
-sys.path.append(str(ROOT / "agent"))
+from tests.support.netns import agent_world
 
 
 @pytest.fixture(scope="session")

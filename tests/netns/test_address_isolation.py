@@ -14,9 +14,8 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from data_path import ENI_ADDRESS, ENI_MAC, KINDS, SERVICE_ADDRESS, DataPath, run, write
 
-pytestmark = pytest.mark.root
+from tests.support.netns.data_path import ENI_ADDRESS, ENI_MAC, KINDS, SERVICE_ADDRESS, DataPath, run, write
 
 OWN, OWN_MAC, PEER, NEIGHBOUR = "10.0.1.11", "06:00:00:00:00:aa", "10.0.1.12", "10.0.1.50"
 CONTAINERS, VPN, BY_VPN = "172.17.0.1", "192.0.2.1", "192.0.2.2"

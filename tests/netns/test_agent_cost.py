@@ -7,13 +7,10 @@ from __future__ import annotations
 import subprocess
 import sys
 
-import pytest
-from agent_world import ROOT
-
-pytestmark = pytest.mark.root
+from tests.support.netns.agent_world import ROOT
 
 
 def test_monitor_stays_within_its_budget() -> None:
-    command = [sys.executable, ROOT / "tests/agent/bench_monitor.py"]
+    command = [sys.executable, ROOT / "tests/netns/bench_monitor.py"]
     done = subprocess.run(command, capture_output=True, text=True, timeout=180, check=False)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -12,11 +12,10 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from agent_world import GATEWAY, REGION, World
 
 from lab.aws import tls
+from tests.support.netns.agent_world import GATEWAY, REGION, World
 
-pytestmark = pytest.mark.root
 NAME = f"ec2.{REGION}.amazonaws.com"
 SILENT = "10.0.1.250"  # nobody's address
 NETNS = Path("/etc/netns")

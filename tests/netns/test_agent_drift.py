@@ -12,12 +12,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from agent_world import World, wait_for
-from attrd import install_attrd
 
 from lab.aws.faults import Fault
-
-pytestmark = pytest.mark.root
+from tests.support.netns.agent_world import World, wait_for
+from tests.support.netns.attrd import install_attrd
 
 INTERVAL = 2  # seconds
 ON = "the source/dest check is on"

@@ -8,11 +8,9 @@ import subprocess
 import time
 
 import pytest
-from agent_world import World, wait_for
 
 from lab.aws import IMDS, Fault
-
-pytestmark = pytest.mark.root
+from tests.support.netns.agent_world import World, wait_for
 
 MONITORS = 50  # for each of four troubles: 200 in all
 

@@ -13,12 +13,10 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-import pytest
-from agent_world import install_agent
-from released_agent import install_released
-
-from lab.operator import Operator, install_collection
+from lab.operator import BUNDLE, Operator, install_collection
 from lab.released import RELEASES
+from tests.support.netns.agent_world import install_agent
+from tests.support.netns.released_agent import install_released
 
 PLAY = """
 - hosts: all
@@ -84,12 +82,11 @@ def test_a_process_follows_the_link_once(tmp_path: Path) -> None:
     assert [text for text in said if not is_whole(text)] == []
 
 
-@pytest.mark.root
 def test_what_an_earlier_release_has_started_keeps_its_library(tmp_path: Path) -> None:
     ocf, work = tmp_path / "ocf", tmp_path / "operator"
     agents = install_released(RELEASES[0], ocf)
     (work / "logs").mkdir(parents=True)
-    install_collection(work / "collections", Path(sys.prefix) / "bundle")
+    install_collection(work / "collections", BUNDLE)
     play, key = work / "play.yml", work / "key"
     play.write_text(PLAY)
     key.touch()

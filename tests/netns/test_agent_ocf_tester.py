@@ -9,11 +9,10 @@ import shutil
 from pathlib import Path
 
 import pytest
-from agent_world import PRIVATE_IP, REGION, World
-from attrd import install_attrd
-from debian_files import unpacked
 
-pytestmark = pytest.mark.root
+from tests.support.debian_files import unpacked
+from tests.support.netns.agent_world import PRIVATE_IP, REGION, World
+from tests.support.netns.attrd import install_attrd
 
 ATTRIBUTE = f"barred-{os.getpid()}"
 

@@ -12,9 +12,8 @@ import subprocess
 import time
 
 import pytest
-from agent_world import LINK, PRIVATE_IP, World, wait_for
 
-pytestmark = pytest.mark.root
+from tests.support.netns.agent_world import LINK, PRIVATE_IP, World, wait_for
 
 
 def test_start_serve_stop(world: World) -> None:

@@ -11,11 +11,9 @@ import sys
 from collections.abc import Iterator
 
 import pytest
-from agent_world import PRIVATE_IP, ROOT
 
 from lab.vpc import namespaces
-
-pytestmark = pytest.mark.root
+from tests.support.netns.agent_world import PRIVATE_IP, ROOT
 
 LIBRARY = ROOT / "agent"
 MAC = "02:00:00:00:00:01"

@@ -9,9 +9,8 @@ import os
 from pathlib import Path
 
 import pytest
-from agent_world import LINK, PRIVATE_IP, World
 
-pytestmark = pytest.mark.root
+from tests.support.netns.agent_world import LINK, PRIVATE_IP, World
 
 FILTER_RULE = "FORWARD -m mark --mark 0x45 -j ACCEPT"
 COMMAND = """#!/bin/sh

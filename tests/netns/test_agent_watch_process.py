@@ -13,13 +13,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from agent_world import GATEWAY, LINK, PRIMARY, World, install_agent, wait_for
-from attrd import install_attrd
-from released_agent import install_released
 
 from lab.released import RELEASES
-
-pytestmark = pytest.mark.root
+from tests.support.netns.agent_world import GATEWAY, LINK, PRIMARY, World, install_agent, wait_for
+from tests.support.netns.attrd import install_attrd
+from tests.support.netns.released_agent import install_released
 
 
 class Watch:

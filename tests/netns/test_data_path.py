@@ -12,7 +12,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from data_path import (
+
+from tests.support.netns.data_path import (
     CLIENTS,
     ELASTIC_IP,
     ENI_ADDRESS,
@@ -24,8 +25,6 @@ from data_path import (
     data_path,
     write,
 )
-
-pytestmark = pytest.mark.root
 
 
 @pytest.fixture(scope="module")

@@ -11,15 +11,14 @@ import struct
 from collections.abc import Iterator
 from pathlib import Path
 
-import data_path
-import egress_world
 import pytest
 import yaml
-from egress_cases import ALLOW, CASES, REACHED, REFUSED, REQUEST, curl, hello, is_open, send, split
-from egress_servers import DATABASE, ECHO, FOREIGN, GOOD, RECORDER, RESPONSE
-from egress_world import SECONDS, World, wait_for
 
-pytestmark = pytest.mark.root
+from tests.support.netns import data_path, egress_world
+from tests.support.netns.egress_cases import ALLOW, CASES, REACHED, REFUSED, REQUEST, curl, hello, is_open, send, split
+from tests.support.netns.egress_servers import DATABASE, ECHO, FOREIGN, GOOD, RECORDER, RESPONSE
+from tests.support.netns.egress_world import SECONDS, World, wait_for
+
 KINDS = ("iptables", "nftables", "services")
 each_kind = pytest.mark.parametrize("node", KINDS, indirect=True)
 

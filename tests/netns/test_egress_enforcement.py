@@ -13,18 +13,16 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import data_path
-import egress_odd_servers
-import egress_world
 import pytest
 import yaml
-from egress_cases import REACHED, REFUSED, REQUEST, curl, hello, is_open
-from egress_clients import API, CLIENTS, FILES
-from egress_odd_servers import POOL, SMTP
-from egress_servers import DATABASE, FOREIGN, GOOD, RESOLVER, RESPONSE, UNSEEN
-from egress_world import SECONDS, World, wait_for
 
-pytestmark = pytest.mark.root
+from tests.support.netns import data_path, egress_odd_servers, egress_world
+from tests.support.netns.egress_cases import REACHED, REFUSED, REQUEST, curl, hello, is_open
+from tests.support.netns.egress_clients import API, CLIENTS, FILES
+from tests.support.netns.egress_odd_servers import POOL, SMTP
+from tests.support.netns.egress_servers import DATABASE, FOREIGN, GOOD, RESOLVER, RESPONSE, UNSEEN
+from tests.support.netns.egress_world import SECONDS, World, wait_for
+
 ALLOWING = ("dns", "certificate", "network", "name", "address")
 
 

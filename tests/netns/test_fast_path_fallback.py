@@ -12,9 +12,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from data_path import KINDS, DataPath, data_path, write
 
-pytestmark = pytest.mark.root
+from tests.support.netns.data_path import KINDS, DataPath, data_path, write
 
 NO_REASON = ("on", "off: this kernel has no flowtables")
 KINDS_OF_RULES = ("iptables", "nftables", "services")

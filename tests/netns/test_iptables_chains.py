@@ -15,11 +15,9 @@ from copy import deepcopy
 from pathlib import Path
 
 import pytest
-from data_path import CLIENTS, ENI_ADDRESS, KINDS, SERVERS, DataPath, data_path, write
 
 from lab.released import RELEASES, unpack
-
-pytestmark = pytest.mark.root
+from tests.support.netns.data_path import CLIENTS, ENI_ADDRESS, KINDS, SERVERS, DataPath, data_path, write
 
 RELEASED = "released"
 # Of the user, a hardening role, Docker: they would cut clients off, or let others pass. By table and chain.

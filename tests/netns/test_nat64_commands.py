@@ -15,14 +15,6 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent import conftest  # noqa: F401 - makes _evernat_core importable
-from data_path import SECONDS
-from nat64_cases import ECHO, ICMPV6, Flow64
-from nat64_vpc import IPV6_CIDRS, SPOKE, Nat64Vpc, ipv6_client
-from small_clusters import CLUSTERS, render_nat64
-from small_vpc import client_address, small_vpc, wait_for
-from test_nat64_path import daemons  # noqa: F401 - a fixture
-from traffic_cases import SERVER, TCP, UDP, Flow
 
 from evernat.cli import cloudwatch, top, trace
 from evernat.egress import allow_list, seen
@@ -32,8 +24,13 @@ from evernat.kernel import conntrack
 from evernat.pacemaker.names import Service
 from lab import ROOT
 from lab.vpc import dns64
-
-pytestmark = pytest.mark.root
+from tests.support.netns.data_path import SECONDS
+from tests.support.netns.nat64_cases import ECHO, ICMPV6, Flow64
+from tests.support.netns.nat64_fixtures import daemons  # noqa: F401 - a fixture
+from tests.support.netns.nat64_vpc import IPV6_CIDRS, SPOKE, Nat64Vpc, ipv6_client
+from tests.support.netns.small_clusters import CLUSTERS, render_nat64
+from tests.support.netns.small_vpc import client_address, small_vpc, wait_for
+from tests.support.netns.traffic_cases import SERVER, TCP, UDP, Flow
 
 EGRESS = {
     "mode": "enforce",

@@ -9,16 +9,14 @@ import signal
 from pathlib import Path
 
 import pytest
-from nat64_cases import TCP, Flow64
-from nat64_vpc import Nat64Vpc
-from small_clusters import CLUSTERS, render_nat64
-from small_vpc import small_vpc, wait_for
-from test_nat64_path import daemons  # noqa: F401 - a fixture
 
 from evernat.kernel import data_path
 from evernat.watcher.checks.translator import LocalTranslator
-
-pytestmark = pytest.mark.root
+from tests.support.netns.nat64_cases import TCP, Flow64
+from tests.support.netns.nat64_fixtures import daemons  # noqa: F401 - a fixture
+from tests.support.netns.nat64_vpc import Nat64Vpc
+from tests.support.netns.small_clusters import CLUSTERS, render_nat64
+from tests.support.netns.small_vpc import small_vpc, wait_for
 
 
 def test_a_connection_survives_both_repairs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -13,20 +13,20 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from data_path import SECONDS, SERVICE_MARK
-from nat64_cases import CASES, Flow64, wait_for_replica
-from nat64_vpc import IPV6_CIDRS, OWN, SPOKE, Nat64Vpc, ipv6_client
-from small_clusters import CLUSTERS, render_nat64
-from small_vpc import PUBLIC_IPS, small_vpc, wait_for
-from test_nat64_path import daemons, folder_of
-from traffic_cases import SERVER, TCP, UDP, Flow, exchange
 
 from evernat.egress.policy import Policy
 from evernat.resources.eip import mirror, resend
 from lab import ROOT, netns
+from tests.support.netns.data_path import SECONDS, SERVICE_MARK
+from tests.support.netns.nat64_cases import CASES, Flow64, wait_for_replica
+from tests.support.netns.nat64_fixtures import daemons, folder_of
+from tests.support.netns.nat64_vpc import IPV6_CIDRS, OWN, SPOKE, Nat64Vpc, ipv6_client
+from tests.support.netns.small_clusters import CLUSTERS, render_nat64
+from tests.support.netns.small_vpc import PUBLIC_IPS, small_vpc, wait_for
+from tests.support.netns.traffic_cases import SERVER, TCP, UDP, Flow, exchange
 
 __all__ = ["daemons", "folder_of"]  # fixtures
-pytestmark = [pytest.mark.root, pytest.mark.xdist_group("namespaces")]
+pytestmark = pytest.mark.slow
 
 IN_MULTI_AZ = ("connections_survive_moves", "clients_that_are_routed_to_another_node")
 SELECTED = {"iptables": CASES, "nftables": CASES, "two_azs": IN_MULTI_AZ, "three_azs": IN_MULTI_AZ}

@@ -11,10 +11,9 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from data_path import ENI_ADDRESS, SERVERS, run
-from test_trace import Host
 
-pytestmark = pytest.mark.root
+from tests.support.netns.command_host import Host
+from tests.support.netns.data_path import ENI_ADDRESS, SERVERS, run
 
 CLIENT, PORT = "10.0.2.10", 4000
 ROUTER, ROUTER_MAC = "10.0.2.1", "06:00:00:00:00:99"  # of the client's subnet

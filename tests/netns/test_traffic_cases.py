@@ -11,14 +11,12 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from debian_files import unpacked
-from small_clusters import CLUSTERS, render
-from small_vpc import PUBLIC_IPS, SPOKE_CIDR, Vpc, small_vpc
-from traffic_cases import CASES, TCP, UDP, Flow, exchange
 
 from evernat.kernel import netconfig
-
-pytestmark = pytest.mark.root
+from tests.support.debian_files import unpacked
+from tests.support.netns.small_clusters import CLUSTERS, render
+from tests.support.netns.small_vpc import PUBLIC_IPS, SPOKE_CIDR, Vpc, small_vpc
+from tests.support.netns.traffic_cases import CASES, TCP, UDP, Flow, exchange
 
 LIBRARIES = ("libnetfilter-cthelper0", "libnetfilter-queue1")  # of conntrackd
 # Multi-AZ clusters have the data path of `elastic_ip`, so they run only the cases that involve a second egress IP.

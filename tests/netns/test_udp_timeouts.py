@@ -13,11 +13,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from data_path import CLIENTS, ENI_ADDRESS, KINDS, SECONDS, SERVERS, DataPath, data_path, write
 
 from lab import netns
-
-pytestmark = pytest.mark.root
+from tests.support.netns.data_path import CLIENTS, ENI_ADDRESS, KINDS, SECONDS, SERVERS, DataPath, data_path, write
 
 RULE_SETS = ("iptables", "nftables", "services")
 SIP, DNS = 5060, 53

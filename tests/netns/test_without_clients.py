@@ -9,9 +9,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from data_path import CLIENTS, SERVERS, SERVICE, SERVICE_ADDRESS, DataPath, data_path, write
 
-pytestmark = pytest.mark.root
+from tests.support.netns.data_path import CLIENTS, SERVERS, SERVICE, SERVICE_ADDRESS, DataPath, data_path, write
 
 OTHER = {"public_ip": "198.51.100.2", "address": "10.0.1.102", "mark": 71, "client_cidrs": []}
 KINDS = {

@@ -7,12 +7,12 @@ from __future__ import annotations
 import html
 import re
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import yaml
 
-ROOT = Path(__file__).resolve().parents[2]
+from lab import ROOT
+
 RELEASES = yaml.safe_load((ROOT / "changelogs" / "changelog.yaml").read_text())["releases"]
 FIX = "CHANGELOG.md is stale. Run release/changelog --update-existing --reload-plugins."
 

@@ -14,9 +14,11 @@ from xml.etree import ElementTree
 import pytest
 import yaml
 
-ROOT = Path(__file__).resolve().parents[2]
+from lab import ROOT
+from tests.support.import_paths import amazon_aws
+
 AGENTS = ROOT / "agent"
-AMAZON = Path(sys.prefix) / "collections" / "ansible_collections" / "amazon" / "aws"
+AMAZON = amazon_aws()
 
 
 def load(path: Path) -> Any:

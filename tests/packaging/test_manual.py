@@ -8,13 +8,13 @@ import re
 import subprocess
 from pathlib import Path
 
-import manual
 import pytest
-import role_readme
 import yaml
-from test_specs import NAMES, ROOT
 
+from lab import ROOT
 from lab.released import RELEASES
+from tests.support.docs import manual, role_readme
+from tests.support.docs.role_readme import NAMES
 
 LIBRARY = ROOT / "agent" / "evernat"
 PAGES = [
@@ -92,7 +92,7 @@ def test_each_variable_that_is_named_exists() -> None:
 
 
 def test_the_playbook_commands_are_in_the_order_that_their_test_needs() -> None:
-    """tests/controller/test_manual.py starts without a cluster, and ends by rebuilding an instance."""
+    """tests/e2e/control_node/test_manual.py starts without a cluster, and ends by rebuilding an instance."""
     found = [(place, line) for _page, place, line in manual.commands() if place.startswith("on-controller")]
     site = "ansible-playbook evernat.aws.site -e @pair.yml"
     assert (found[0], found[-1]) == (("on-controller", site), ("on-controller-alone", site))

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Test that the IAM policies that users attach evaluate as intended and allow no privilege escalation.
 
-tests/roles/test_operator_policy.py runs the playbooks with them.
+tests/emulator/ansible/test_operator_policy.py runs the playbooks with them.
 """
 
 from __future__ import annotations
@@ -13,10 +13,10 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy
-from authorization_reference import KEYS, REFERENCE
 
 from lab import ROOT
 from lab.aws.policy import is_allowed
+from tests.support.docs.authorization_reference import KEYS, REFERENCE
 
 OPERATOR, BOUNDARY, DEMAND = (
     json.loads((ROOT / "playbooks" / f"{name}.json").read_text())

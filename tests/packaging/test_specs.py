@@ -13,13 +13,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import role_readme
 import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
 
-ROOT = Path(__file__).resolve().parents[2]
-ROLES = ROOT / "roles"
-NAMES = sorted(path.name for path in ROLES.iterdir() if path.is_dir())
+from lab import ROOT
+from tests.support.docs import role_readme
+from tests.support.docs.role_readme import NAMES, ROLES
 
 
 def load(path: Path) -> Any:
@@ -106,7 +105,7 @@ def test_the_spec_says_what_the_defaults_do(role: str) -> None:
 
 @pytest.mark.parametrize("role", NAMES)
 def test_the_readme_has_the_variables_as_the_spec_says(role: str) -> None:
-    assert role_readme.written(role) == role_readme.table(role), "write it: python3 tests/collection/role_readme.py"
+    assert role_readme.written(role) == role_readme.table(role), "write it: python3 tests/support/docs/role_readme.py"
 
 
 @pytest.mark.parametrize(("role", "entry"), entry_points())
@@ -149,12 +148,12 @@ UNCHANGED = {
     "cluster_switchover_from",
     "cluster_switchover_service",
     "router_sync_port",
-    "router_nat64",  # tests/e2e/test_nat64.py
+    "router_nat64",  # tests/e2e/ansible/test_nat64.py
     "cluster_nat64",
     "router_client_ipv6_cidrs",
     "cluster_data_path",
     "cluster_replication",
-    "cluster_fencing",  # tests/e2e/test_settings.py
+    "cluster_fencing",  # tests/e2e/cluster/test_settings.py
     "cluster_fencing_delay",
     "cluster_fencing_timeout",
     "cluster_boot",

@@ -19,7 +19,7 @@ def cells() -> list[str]:
 
 
 def defined_in(file: str) -> list[str]:
-    return re.findall(r"^def (test_\w+)", (ROOT / "tests/lab" / file).read_text(), re.MULTILINE)
+    return re.findall(r"^def (test_\w+)", (ROOT / "tests/harness/lab" / file).read_text(), re.MULTILINE)
 
 
 def test_each_open_question_has_a_row() -> None:

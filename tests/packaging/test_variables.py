@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import jinja2
@@ -13,7 +12,8 @@ import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
 from jinja2 import nodes
 
-ROOT = Path(__file__).resolve().parents[2]
+from lab import ROOT
+
 FILES = [
     *ROOT.glob("playbooks/*.yml"),
     *ROOT.glob("playbooks/vars/*.yml"),

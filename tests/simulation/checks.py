@@ -6,9 +6,10 @@ from __future__ import annotations
 
 from types import SimpleNamespace as Model
 
+from tests.simulation.ec2 import Connection
+from tests.simulation.sandbox import nothing
+
 from . import scheduler
-from .ec2 import Connection
-from .sandbox import nothing
 
 DRIFT_CHECK_SECONDS = 66.0
 FIRST_DRY_RUN_SECONDS, DRY_RUN_SECONDS, SCAN_TIMEOUT = 120.0, 360.0, 20.0

@@ -8,7 +8,7 @@ import itertools
 import queue
 from xml.etree.ElementTree import fromstring
 
-from .scheduler import SimpleQueue
+from tests.simulation.scheduler import SimpleQueue
 
 CLUSTER = "cluster"
 FOREIGN = "foreign"  # an ENI outside the cluster

@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from .ec2 import DELETED, FOREIGN, NAT64_PREFIX
+from tests.simulation.ec2 import DELETED, FOREIGN, NAT64_PREFIX
 
 BOOT_SECONDS = 5.0  # from the kernel's start until the watcher runs
 ROUTE_ACTIONS = ("DescribeRouteTables", "ReplaceRoute", NAT64_PREFIX)  # a node can keep its lease without these

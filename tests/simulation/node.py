@@ -6,10 +6,10 @@ from __future__ import annotations
 
 from types import SimpleNamespace as Model
 
-from .checks import DriftCheck, build_path_checks
-from .ec2 import subject
-from .sandbox import CURRENT, load, nothing
-from .scheduler import Process
+from tests.simulation.checks import DriftCheck, build_path_checks
+from tests.simulation.ec2 import subject
+from tests.simulation.sandbox import CURRENT, load, nothing
+from tests.simulation.scheduler import Process
 
 ACTION_SECONDS = 177.0  # the default timeout of a start, less the agent's margin
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from greenlet import getcurrent
 
-from .ec2 import DELETED, FOREIGN, IN_GAP
+from tests.simulation.ec2 import DELETED, FOREIGN, IN_GAP
 
 RECOVERY_SECONDS, STABLE_SECONDS = 30.0, 10.0  # until NAT must be back, and how long the run continues after that
 LASTING_RECOVERY_SECONDS, LASTING_STABLE_SECONDS = 60.0, 30.0  # the same with a gray failure or a lasting EC2 fault

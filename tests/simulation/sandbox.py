@@ -21,9 +21,9 @@ from types import SimpleNamespace as Model
 from greenlet import getcurrent
 
 from lab import ROOT, released
+from tests.simulation.ec2 import Connection
 
 from . import scheduler
-from .ec2 import Connection
 
 SOURCE_DIRS = {"evernat": "agent", "_evernat_core": "plugins/module_utils"}
 CURRENT = "current"  # the working tree, as opposed to a commit

@@ -7,8 +7,8 @@ from __future__ import annotations
 import random
 from typing import NamedTuple
 
-from .ec2 import CLUSTER, ERROR_CODES, FAILURES, FOREIGN, NAT64_PREFIX
-from .sandbox import CURRENT
+from tests.simulation.ec2 import CLUSTER, ERROR_CODES, FAILURES, FOREIGN, NAT64_PREFIX
+from tests.simulation.sandbox import CURRENT
 
 FOREVER = 1e6
 LAGGING_SECONDS = 10.0

@@ -11,10 +11,9 @@ import sys
 
 from lab.profiles import PROFILES
 from lab.released import NoHistory
-
-from .sandbox import CURRENT, load
-from .scenario import FOREVER, Fault, Scenario, draw
-from .world import World
+from tests.simulation.sandbox import CURRENT, load
+from tests.simulation.scenario import FOREVER, Fault, Scenario, draw
+from tests.simulation.world import World
 
 PROPAGATION_SECONDS = 2.0  # the benchmarks' delay until an association or a route takes effect
 

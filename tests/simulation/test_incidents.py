@@ -7,11 +7,10 @@ import yaml
 
 from lab import ROOT
 from lab.profiles import PROFILES
-
-from .ec2 import DELETED, FOREIGN
-from .scenario import FOREVER, Fault, Scenario
-from .search import PROPAGATION_SECONDS, describe
-from .world import World
+from tests.simulation.ec2 import DELETED, FOREIGN
+from tests.simulation.scenario import FOREVER, Fault, Scenario
+from tests.simulation.search import PROPAGATION_SECONDS, describe
+from tests.simulation.world import World
 
 CRASH, SWITCHOVER, BYPASS = Fault("crash"), Fault("switchover"), Fault("operator moves route")
 GRAY = Fault("path failure", seconds=FOREVER)

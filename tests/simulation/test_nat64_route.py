@@ -4,11 +4,11 @@
 
 import pytest
 
-from .ec2 import CLUSTER, DEFAULT_ROUTE, FOREIGN, NAT64_PREFIX
-from .scenario import FOREVER, Fault, Scenario
-from .search import describe
-from .test_scenarios import INTERRUPTED_MOVES, TOPOLOGIES
-from .world import World
+from tests.simulation.ec2 import CLUSTER, DEFAULT_ROUTE, FOREIGN, NAT64_PREFIX
+from tests.simulation.scenario import FOREVER, Fault, Scenario
+from tests.simulation.search import describe
+from tests.simulation.world import World
+from tests.support.simulated_clusters import INTERRUPTED_MOVES, TOPOLOGIES
 
 CRASH = Fault("crash")
 JITTER_SECONDS = 0.06  # the calls of two runs differ by their random latencies

@@ -5,10 +5,9 @@
 import pytest
 
 from lab.profiles import PROFILES
-
-from .scenario import draw, draw_without_nat64
-from .search import describe, failures, shrink
-from .world import World
+from tests.simulation.scenario import draw, draw_without_nat64
+from tests.simulation.search import describe, failures, shrink
+from tests.simulation.world import World
 
 SEEDS_PER_TEST = 200
 RARE_SEQUENCES = {

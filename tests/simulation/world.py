@@ -10,14 +10,13 @@ import queue
 import random
 
 from lab.profiles import PROFILES
-
-from .ec2 import Service
-from .injector import Injector
-from .node import Member, Node
-from .pacemaker import Pacemaker
-from .rules import Rules
-from .scenario import FOREVER
-from .scheduler import Scheduler, SimpleQueue
+from tests.simulation.ec2 import Service
+from tests.simulation.injector import Injector
+from tests.simulation.node import Member, Node
+from tests.simulation.pacemaker import Pacemaker
+from tests.simulation.rules import Rules
+from tests.simulation.scenario import FOREVER
+from tests.simulation.scheduler import Scheduler, SimpleQueue
 
 FIRST_FAULT_AT = 3.0
 TRIGGER_SECONDS = 8.0  # a fault that waits for an EC2 call happens after this long regardless

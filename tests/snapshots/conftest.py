@@ -1,18 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keep this machine's SSH settings out of the actions that run in-process, which have no inventory."""
+"""Fixtures for the snapshot tests."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from tests.support.snapshots.fixtures import direct_ssh
 
-import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.access import Inspection, SshAccess
-
-
-@pytest.fixture(scope="module", autouse=True)
-def direct_ssh() -> Iterator[None]:
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(SshAccess, "inspect", lambda access, pair: Inspection(pair.ssh_port))
-        patch.setattr(SshAccess, "entries", lambda access, hosts: hosts)
-        yield
+__all__ = ["direct_ssh"]

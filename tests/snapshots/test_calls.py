@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compare the AWS calls of a cluster's life cycle with aws-*.txt. `tests/expected/write` regenerates the files."""
+"""Compare the AWS calls of a cluster's life cycle with aws-*.txt. `tests/snapshots/write` regenerates the files."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from collections.abc import Iterator
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws import client
-from calls import Account
-from comparison import compare, files
-from pairs import PAIRS
 
 from lab.aws import Aws, Fault
+from tests.support.snapshots.calls import Account
+from tests.support.snapshots.comparison import compare, files
+from tests.support.snapshots.pairs import PAIRS
 
 
 @pytest.fixture(scope="module")

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Compare playbook runs, files installed on nodes and command output with the expected files in this directory.
 
-`tests/expected/write` regenerates the files.
+`tests/snapshots/write` regenerates the files.
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ import pytest
 import yaml
 from ansible_collections.evernat.aws.plugins.action.role_settings import _options
 from ansible_collections.evernat.aws.plugins.plugin_utils._typos import DERIVED_VARIABLES
-from commands import printed
-from comparison import HERE, compare, files
-from flows import as_text, playing
-from hosts import written
-from inventories import ROOT
-from scenes import SCENES, WRITTEN
 
-from modules import called
+from tests.support.snapshots.commands import printed
+from tests.support.snapshots.comparison import HERE, compare, files
+from tests.support.snapshots.flows import as_text, playing
+from tests.support.snapshots.hosts import written
+from tests.support.snapshots.inventories import ROOT
+from tests.support.snapshots.modules import called
+from tests.support.snapshots.scenes import SCENES, WRITTEN
 
 Notes = Callable[[str], list[Any]]
 DERIVED = {"cluster_egress_url", "cluster_switchover_service", "cluster_replication"}  # scenes set what they come from

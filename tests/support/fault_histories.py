@@ -7,8 +7,8 @@ from __future__ import annotations
 from dataclasses import asdict
 from typing import Any
 
-from case import Expect
-from history import Event, closed
+from tests.faults.case import Expect
+from tests.faults.history import Event, closed
 
 A, B = "i-a", "i-b"
 ADDRESS = "198.51.100.1"

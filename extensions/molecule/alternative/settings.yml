@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Every setting of the hosts with another value, on a pair that serves with the defaults. tests/collection compares the list with the roles.
+# Every setting of the hosts with another value, on a pair that serves with the defaults. tests/packaging compares the list with the roles.
 router_firewall: nftables
 router_table: 150
 router_rule_priority: 150

@@ -9,9 +9,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from existing_objects import OFTEN
-from migration_manual import ADDRESS, GATEWAY, Manual
-from names import lab_name
 
 from lab import migration, nat_instance
 from lab.cluster import wait_for
@@ -20,8 +17,11 @@ from lab.lab import OUT, Delays, Lab, LabSettings
 from lab.migration import Observation
 from lab.pair import Pair
 from lab.released import WITH_SINGLE_AZ_ELASTIC_IP, unpack
+from tests.support.e2e.existing_objects import OFTEN
+from tests.support.e2e.migration_manual import ADDRESS, GATEWAY, Manual
+from tests.support.e2e.names import lab_name
 
-pytestmark = [pytest.mark.zones, pytest.mark.timeout(3600)]
+pytestmark = pytest.mark.timeout(3600)
 
 DELAYS = Delays(api=0.05, detach=0.5, attach=0.5, link=0.2, reassign=1.0)
 AWS_SECONDS = DELAYS.elastic_ip_injected_ms / 1000

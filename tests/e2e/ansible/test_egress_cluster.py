@@ -7,28 +7,24 @@ from __future__ import annotations
 import json
 import re
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
-from typing import Any
 
 import pytest
 import yaml
-from egress_cases import ALLOW, CASES, REACHED, REFUSED, curl
-from egress_sites import RESET, SECONDS, Connections, attempt, sites
-from names import lab_name
-from pair_under_test import build
-from test_trial import Killed, tried
-from two_clients import ALL_OF_FEW, FEW, SILENCE
 
 from lab.benchmark.replacements import terminate
-from lab.cluster import wait_for
 from lab.lab import QUICK_DELAYS, LabSettings
-from lab.services import REPLICATED_SECONDS, Services
+from lab.services import REPLICATED_SECONDS
 from lab.vpc.traffic import Traffic
+from tests.support.e2e.egress_cluster import CDN, ENFORCED, LISTED, UNIT, UNLISTED, Cluster
+from tests.support.e2e.egress_sites import RESET, SECONDS, Connections, attempt, sites
+from tests.support.e2e.names import lab_name
+from tests.support.e2e.pair_under_test import build
+from tests.support.e2e.trials import Killed
+from tests.support.e2e.two_clients import ALL_OF_FEW, FEW, SILENCE
+from tests.support.netns.egress_cases import CASES, REACHED, REFUSED, curl
 
-UNIT = "evernat-egress.service"
-ENFORCED = {"mode": "enforce", "allow": ALLOW}
-LISTED, CDN, UNLISTED = "api.example", "cdn.files.example", "neighbor.example"
 CAP_NET_ADMIN = 1 << 12
 # Without public IPs, a node can check certificates only through its Elastic IP.
 FLOATING_ENI = LabSettings(release="bookworm", private=True, delays=QUICK_DELAYS)
@@ -36,74 +32,8 @@ FLOATING_ENI = LabSettings(release="bookworm", private=True, delays=QUICK_DELAYS
 MULTI_AZ = LabSettings(zones=2, delays=replace(QUICK_DELAYS, association=1.0, route=2.0))
 TOPOLOGIES = [
     pytest.param(FLOATING_ENI, id="floating-eni"),
-    pytest.param(MULTI_AZ, id="multi-az", marks=pytest.mark.zones),
+    pytest.param(MULTI_AZ, id="multi-az"),
 ]
-
-
-class Cluster(Services):
-    """A cluster of either topology. `active` and `standby` refer to the first client's egress IP."""
-
-    @property
-    def has_services(self) -> bool:
-        return self.lab.settings.zones > 1
-
-    @property
-    def active(self) -> str:
-        if not self.has_services:
-            return self.lab.holder()
-        name = self.holders()["nat-a"]
-        return next(node for node in self.lab.pair() if self.pair.name(node) == name)
-
-    @property
-    def standby(self) -> str:
-        return self.lab.peer(self.active)
-
-    def move_command(self, target: str) -> list[str]:
-        return ["evernat", "move", self.pair.name(target), *(["--service=nat-a"] if self.has_services else [])]
-
-    def switch_over(self) -> None:
-        target = self.standby
-        self.pair.run(target, *self.move_command(target), timeout=2 * SECONDS)
-        assert self.active == target
-
-    def apply(self, egress: dict[str, Any], **options: Any) -> None:
-        self.pair.set_variables({"router_egress": egress})
-        self.pair.playbook("site", **options)
-
-    def fetch(self, *names: str, client: str = "client") -> list[str]:
-        return [attempt(self.lab, curl(f"https://{name}"), client) for name in names]
-
-    def assert_filtering(self) -> None:
-        for zone in self.lab.account.zones:
-            assert self.fetch(LISTED, CDN, UNLISTED, client=zone.client) == [REACHED, REACHED, REFUSED]
-
-    def assert_trial_passes(self, faults: str) -> None:
-        def state() -> list[str]:
-            script = "cat /etc/evernat/egress.*; ls -d /var/lib/*egress*; nft list set ip evernat_egress exempt_servers"
-            return [self.pair.run(node, "sh", "-ec", script) for node in self.lab.pair()]
-
-        before = state()
-        with Connections(self.lab, UNLISTED) as unlisted, unlisted.opening(2.0):
-            _, record = tried(self.pair, "-e", f"trial_faults={faults}")
-        assert record["runs"]
-        assert record["harm"] == []
-        assert set(unlisted.finish()) == {REFUSED}
-        assert state() == before
-
-    def problems(self, node: str) -> set[str]:
-        return {each["kind"] for each in self.said(node)["troubles"]}
-
-    def daemon_pid(self, node: str) -> str:
-        return self.pair.run(node, "systemctl", "show", "--value", "--property=MainPID", UNIT).strip()
-
-    def wait(self, what: str, condition: Callable[[], bool]) -> None:
-        wait_for(what, condition, SECONDS, self.told)
-
-    def wait_for_output(self, node: str, command: str, text: str) -> None:
-        def output() -> str:
-            return self.pair.run(node, *command.split())
-
-        wait_for(f"`{command}` prints {text}", lambda: text in output(), SECONDS, output)
 
 
 @pytest.fixture(scope="module", params=TOPOLOGIES)

@@ -11,9 +11,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
-from dead_addresses import add_dead_addresses, assert_dead_address_is_first
-from names import lab_name
-from test_trial import Killed, beyond_the_policy, left_of_trial, tried
 
 from lab import netns
 from lab.aws import IMDS, Fault
@@ -22,8 +19,9 @@ from lab.lab import Delays, Lab, LabSettings
 from lab.pair import Pair
 from lab.services import SETTLED_LIMIT, Services, harmed
 from lab.vpc.fabric import SERVER_ADDRESSES
-
-pytestmark = pytest.mark.zones
+from tests.support.e2e.dead_addresses import add_dead_addresses, assert_dead_address_is_first
+from tests.support.e2e.names import lab_name
+from tests.support.e2e.trials import Killed, beyond_the_policy, left_of_trial, tried
 
 HANG = ("-e", "trial_faults=hang", "-e", "trial_hang_seconds=30")
 

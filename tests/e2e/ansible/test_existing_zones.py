@@ -6,16 +6,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-import existing_zones
 import pytest
-from names import lab_name
 
 from lab.cluster import wait_for
 from lab.lab import Delays, Lab, LabSettings
 from lab.pair import Pair
 from lab.services import Services
-
-pytestmark = pytest.mark.zones
+from tests.support.e2e import existing_zones
+from tests.support.e2e.names import lab_name
 
 DELAYS = Delays(api=0.05, association=1.0, route=1.0)
 

@@ -5,26 +5,21 @@
 from __future__ import annotations
 
 import re
-import sys
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
-from names import lab_name
 
 from lab.cluster import wait_for
 from lab.lab import CHECK_IP_NAME, QUICK_DELAYS, Lab, LabSettings
 from lab.pair import Pair
 from lab.services import SETTLED_LIMIT, Services
-
-sys.path.insert(0, str(Path(__file__).parents[1] / "collection"))
-
-import manual
+from tests.support.docs import manual
+from tests.support.e2e.names import lab_name
 
 TOPOLOGIES = [
     pytest.param((1, {"provision_failover": "elastic_ip"}), id="elastic_ip"),
     pytest.param((1, {}), id="floating_eni"),
-    pytest.param((2, {}), id="multi_az", marks=pytest.mark.zones),
+    pytest.param((2, {}), id="multi_az"),
 ]
 COMMAND_SECONDS = 300.0
 SUBSTITUTIONS = {"--runs 10": "--runs 1", "example.com": CHECK_IP_NAME}

@@ -9,17 +9,17 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-import existing_objects
 import pytest
-from existing_objects import OFTEN
-from names import lab_name
-from pair_under_test import PairUnderTest
-from test_connections import ALL, wait_until_recovered, wait_until_replicated
-from two_clients import ALL_OF_FEW, watched
 
 from lab.account import PRIVATE_CIDR
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from plugins.module_utils._traffic.record import Record
+from tests.support.e2e import existing_objects
+from tests.support.e2e.connections import ALL, wait_until_recovered, wait_until_replicated
+from tests.support.e2e.existing_objects import OFTEN
+from tests.support.e2e.names import lab_name
+from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.two_clients import ALL_OF_FEW, watched
 
 pytestmark = pytest.mark.usefixtures("gateway")
 

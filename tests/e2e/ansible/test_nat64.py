@@ -18,12 +18,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
-import egress_servers
 import pytest
-from egress_cases import REACHED, REFUSED, outcome
-from egress_sites import SECONDS, sites
-from names import lab_name
-from two_clients import ALL_OF_FEW, FEW, SILENCE
 
 from lab import netns
 from lab.benchmark.replacements import terminate
@@ -36,6 +31,11 @@ from lab.vpc.fabric import GATEWAY_ADDRESS, METADATA_ADDRESS, SERVER_ADDRESSES
 from lab.vpc.rules import EVERYWHERE, INTERNET_DEVICE
 from lab.vpc.traffic import Traffic
 from plugins.module_utils._traffic.protocol import ECHO_PORT
+from tests.support.e2e.egress_sites import SECONDS, sites
+from tests.support.e2e.names import lab_name
+from tests.support.e2e.two_clients import ALL_OF_FEW, FEW, SILENCE
+from tests.support.netns import egress_servers
+from tests.support.netns.egress_cases import REACHED, REFUSED, outcome
 
 pytestmark = pytest.mark.usefixtures("ipv4_connections")
 

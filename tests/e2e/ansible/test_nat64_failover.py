@@ -8,20 +8,20 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
-from names import lab_name
 
 from lab.benchmark.nat64_failover import LOAD
 from lab.lab import QUICK_DELAYS, LabSettings
 from lab.topologies import ELASTIC_IP, ENI, MULTI_AZ, Cluster, deploy
 from lab.vpc import dns64
 from lab.vpc.rules import EVERYWHERE
+from tests.support.e2e.names import lab_name
 
 # The routes move later than the Elastic IP, so the clients' packets also take the tunnel.
 DELAYS = replace(QUICK_DELAYS, association=1.0, route=2.0)
 FLOWS = 101  # 100 TCP connections and the UDP exchange
 
 
-@pytest.fixture(scope="module", params=[ELASTIC_IP, ENI, pytest.param(MULTI_AZ, marks=pytest.mark.zones)])
+@pytest.fixture(scope="module", params=[ELASTIC_IP, ENI, MULTI_AZ])
 def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     settings = LabSettings(lab_name("move64"), delays=DELAYS, ipv6=True)
     with deploy(request.param, settings, provision_nat64=True) as deployed:

@@ -15,7 +15,6 @@ from typing import Any
 
 import pytest
 import yaml
-from names import lab_name
 
 from lab import netns
 from lab.benchmark.replacements import terminate
@@ -24,8 +23,7 @@ from lab.lab import Delays, Lab, LabSettings
 from lab.pair import Pair
 from lab.services import Services, harmed
 from lab.vpc.fabric import SERVER_ADDRESSES
-
-pytestmark = pytest.mark.zones
+from tests.support.e2e.names import lab_name
 
 LIMIT = 240.0  # seconds
 HOME_AFTER = 10  # seconds

@@ -10,16 +10,14 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from names import lab_name
-from test_trial import left_of_trial, tried
 
 from lab.benchmark.replacements import terminate
 from lab.cluster import wait_for
 from lab.lab import Delays, Lab, LabSettings
 from lab.pair import Pair
 from lab.services import Services, harmed
-
-pytestmark = pytest.mark.zones
+from tests.support.e2e.names import lab_name
+from tests.support.e2e.trials import left_of_trial, tried
 
 DELAYS = Delays(api=0.05, association=1.0, route=1.0)
 FORGOTTEN_LIMIT = 30.0  # seconds

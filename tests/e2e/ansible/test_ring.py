@@ -9,13 +9,11 @@ import time
 from collections.abc import Iterator
 
 import pytest
-from names import lab_name
 
 from lab.lab import Delays, Lab, LabSettings
 from lab.pair import Pair
 from lab.services import Services, harmed
-
-pytestmark = pytest.mark.zones
+from tests.support.e2e.names import lab_name
 
 DELAYS = Delays(api=0.05, association=0.5, route=0.5)
 HOSTS = ["nat-a", "nat-b", "nat-c"]

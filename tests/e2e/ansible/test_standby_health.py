@@ -9,15 +9,13 @@ import re
 from collections.abc import Iterator
 
 import pytest
-from names import lab_name
 
 from lab.cluster import wait_for
 from lab.hosts.errors import HostError
 from lab.lab import Delays, Lab, LabSettings
 from lab.pair import Pair
 from lab.services import Services, harmed
-
-pytestmark = pytest.mark.zones
+from tests.support.e2e.names import lab_name
 
 LIMIT = 60.0  # seconds
 

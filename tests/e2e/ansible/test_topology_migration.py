@@ -12,16 +12,14 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from names import lab_name
-from two_clients import ALL_OF_FEW, watched
 
 from lab.account import FLOATING_ADDRESS
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.operator import PlaybookRun
 from lab.pair import Pair
 from plugins.module_utils._traffic.record import Record
-
-pytestmark = pytest.mark.zones
+from tests.support.e2e.names import lab_name
+from tests.support.e2e.two_clients import ALL_OF_FEW, watched
 
 TAKE_ROUTES = ("-e", '{"provision_replace_default_routes": true}')
 

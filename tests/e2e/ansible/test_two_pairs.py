@@ -17,7 +17,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from names import lab_name
 
 from lab.aws.snapshot import InterfaceRecord
 from lab.cluster import wait_for
@@ -26,6 +25,7 @@ from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.operator import PlaybookRun
 from lab.pair import RESTORE_LIMIT, Pair
 from lab.vpc.traffic import Traffic, TrafficSettings
+from tests.support.e2e.names import lab_name
 
 SECOND_CIDR, SECOND_CLIENT = "10.0.3.0/24", "10.0.3.10"
 ADDRESSES = {"nat": "10.0.1.100", "old": "10.0.1.110"}  # the first of each interface

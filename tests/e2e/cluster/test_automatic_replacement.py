@@ -7,10 +7,10 @@ from __future__ import annotations
 import time
 
 import pytest
-from pair_under_test import PairUnderTest
 
 from lab.benchmark.replacements import lose_a_host, terminate
 from lab.services import Services
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 LOOKS_SECONDS = 10.0  # in which the group has looked at its instance several times
 OUTDATED = "would be replaced with outdated settings"

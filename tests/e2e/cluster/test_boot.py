@@ -12,13 +12,13 @@ import time
 from collections.abc import Callable, Iterator
 
 import pytest
-from names import lab_name
-from pair_under_test import PairUnderTest, build
 
 from lab import journal
 from lab.cluster import wait_for
 from lab.hosts.wait import wait_until
 from lab.lab import QUICK_DELAYS, LabSettings
+from tests.support.e2e.names import lab_name
+from tests.support.e2e.pair_under_test import PairUnderTest, build
 
 IN_CLUSTER = 60.0  # seconds from the power to the membership: `evernat status` counts on it
 STATE_LIMIT = 180.0  # seconds for a host to boot, or for a link to appear or disappear

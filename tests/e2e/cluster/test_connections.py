@@ -7,26 +7,12 @@ from __future__ import annotations
 import time
 
 import pytest
-from pair_under_test import PairUnderTest
 
 from lab.takeover import started_with
-from lab.vpc.traffic import Traffic, TrafficError
+from lab.vpc.traffic import TrafficError
 from plugins.module_utils._traffic.waiting import recovery_timeout
-
-LIMIT = 60.0  # seconds; generous: figures are the benchmark's business
-ALL = (22, 22)
-
-
-def wait_until_replicated(pair: PairUnderTest, traffic: Traffic) -> None:
-    traffic.wait_until_established(time.monotonic() + LIMIT)
-    pair.wait_replicated()
-
-
-def wait_until_recovered(traffic: Traffic, since: float) -> float:
-    """Wait until probes are answered again and every long connection had data; returns when the first answer came."""
-    flowing = traffic.wait_until_flowing(time.monotonic() + LIMIT, since=since)
-    traffic.wait_for_flows(time.monotonic() + recovery_timeout(flowing - since), since=flowing)
-    return flowing
+from tests.support.e2e.connections import ALL, LIMIT, wait_until_recovered, wait_until_replicated
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 
 def test_a_power_cut_costs_no_connection(pair: PairUnderTest) -> None:

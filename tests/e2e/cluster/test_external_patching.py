@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from concurrent.futures import ThreadPoolExecutor
 
-from pair_under_test import PairUnderTest
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 # What their upgrade ends with: the packages' own scripts restart the services.
 UPGRADED = ("dpkg-reconfigure", "--frontend", "noninteractive", "corosync", "pacemaker", "conntrackd")

@@ -8,10 +8,10 @@
 from __future__ import annotations
 
 import pytest
-from pair_under_test import PairUnderTest
 
 from lab.benchmark import starts
 from lab.benchmark.runs import POWER_CUT, SWITCHOVER
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 
 @pytest.mark.parametrize(

@@ -12,13 +12,13 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 import pytest
-from pair_under_test import PairUnderTest
 
 from lab import netns
 from lab.account import FLOATING_ADDRESS
 from lab.vpc import icmp
 from lab.vpc.fabric import SERVER_ADDRESSES
 from plugins.module_utils._traffic.protocol import ECHO_PORT
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 STRANGER = SERVER_ADDRESSES[1]
 PORTS = (22, 2224, 3780, 5405, 40000)  # ssh, Pacemaker's remote, the replication, the ring, where a connection could be

@@ -5,19 +5,15 @@
 from __future__ import annotations
 
 import json
-import sys
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager
-from pathlib import Path
 from typing import Any
 
 import pytest
-from pair_under_test import PairUnderTest, lent
-from test_verify import DEAF, missing_route, on_standby
 
 from lab.cluster import wait_for
-
-sys.path.append(str(Path(__file__).parents[1] / "faults"))
+from tests.support.e2e.pair_under_test import PairUnderTest, lent
+from tests.support.e2e.problems import DEAF, missing_route, on_standby
 
 SEEN_SECONDS = 60.0
 CHECK = "crm_resource --resource watch --set-parameter check_interval --parameter-value {}"

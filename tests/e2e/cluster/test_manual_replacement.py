@@ -8,10 +8,10 @@ import time
 from collections.abc import Iterator
 
 import pytest
-from pair_under_test import PairUnderTest
 
 from lab.cluster import wait_settled
 from lab.hosts.wait import wait_until
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 LIMIT = 60.0  # seconds
 

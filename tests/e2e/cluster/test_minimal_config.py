@@ -6,10 +6,9 @@ from __future__ import annotations
 
 import json
 
-from names import lab_name
-from pair_under_test import PairUnderTest
-
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
+from tests.support.e2e.names import lab_name
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 NEEDED = ("provision_name", "provision_subnet_id", "provision_route_table_ids")
 

@@ -12,14 +12,13 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import Any
 
 import pytest
-from pair_under_test import PairUnderTest
-from test_user_firewall_rules import INSTALL
-from test_verify import failures, on_holder
 
 from lab import netns
 from lab.account import PRIVATE_CIDR, VPC_CIDR
 from lab.cluster import wait_for
 from lab.vpc.fabric import SERVER_ADDRESSES
+from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.problems import INSTALL, failures, on_holder
 
 KIND = "not-forwarding"
 SECONDS = 60.0  # within which it is to be named

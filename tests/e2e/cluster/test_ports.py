@@ -7,12 +7,11 @@ from __future__ import annotations
 import socket
 import time
 
-from pair_under_test import PairUnderTest
-
 from lab import netns
 from lab.cluster import wait_for
 from lab.vpc.fabric import SERVER_ADDRESSES
 from plugins.module_utils._traffic.protocol import ECHO_PORT
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 LIMIT = 60.0  # seconds; the hosts look every 5
 ANSWER_SECONDS = 5.0

@@ -6,10 +6,9 @@ from __future__ import annotations
 
 import time
 
-from pair_under_test import PairUnderTest
-
 from lab.account import PRIVATE_CIDR
 from lab.cluster import wait_for
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 LIMIT = 60.0  # seconds; generous: figures are the benchmark's business
 LONG = 22  # the client's 20 TCP connections, its download, its UDP exchange

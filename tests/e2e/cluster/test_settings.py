@@ -12,11 +12,11 @@ import xml.etree.ElementTree as ET
 from pathlib import Path
 
 import pytest
-from pair_under_test import PairUnderTest
 
 from lab.aws.calls import Call
 from lab.cluster import wait_for
 from lab.journal import entries
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 KEY = secrets.token_hex(128)
 NEW = ("-e", "cluster_token=1500", "-e", f"cluster_authkey={KEY}", "-e", "cluster_fencing=aws")

@@ -16,12 +16,12 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from typing import Any
 
 import pytest
-from pair_under_test import PairUnderTest
 
 from lab import netns
 from lab.account import VPC_CIDR
 from lab.cluster import wait_for
 from lab.vpc.fabric import SERVER_ADDRESSES
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 EVERYWHERE = "0.0.0.0/0"
 SECONDS = 120.0  # within which it is told

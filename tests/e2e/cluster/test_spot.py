@@ -8,11 +8,11 @@ import time
 from collections.abc import Iterator
 
 import pytest
-from pair_under_test import PairUnderTest
 
 from lab.benchmark.replacements import WHOLE_LIMIT, terminate
 from lab.cluster import wait_for
 from lab.services import Seen, Services
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 NOTICE = 30.0  # seconds; on EC2 it is 120
 

@@ -11,11 +11,11 @@ from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
 import pytest
-from pair_under_test import PairUnderTest
-from test_verify import on_holder, on_standby, option, target_role
 
 from lab.cluster import wait_for
 from lab.services import RESPAWN
+from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.problems import on_holder, on_standby, option, target_role
 
 MONITOR_SECONDS = 5.0
 PATIENCE = 30.0  # for a busy machine; what it took is compared with nothing

@@ -9,8 +9,9 @@ import time
 from pathlib import Path
 
 import pytest
-from pair_under_test import PairUnderTest
-from test_connections import ALL, wait_until_recovered, wait_until_replicated
+
+from tests.support.e2e.connections import ALL, wait_until_recovered, wait_until_replicated
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 
 def constraints(pair: PairUnderTest) -> str:

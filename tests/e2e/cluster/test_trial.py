@@ -4,54 +4,10 @@
 
 from __future__ import annotations
 
-import json
-from typing import Any
-
 import pytest
-from pair_under_test import PairUnderTest
 
-from lab import ROOT
-from lab.aws.policy import names
-from lab.lab import TRIAL_TAG, Lab
-from lab.operator import PlaybookRun
-from lab.pair import Pair
-
-TRIED = ("-e", "trial_confirm=false", "-e", "trial_runs=1")
-
-
-class Killed(Exception):
-    """The playbook was killed in the middle."""
-
-
-def tried(pair: Pair, *arguments: str, check: bool = True) -> tuple[PlaybookRun, dict[str, Any]]:
-    """One fault, the playbook's output, and the record that it wrote."""
-    folder = pair.lab.state / "trial"
-    folder.mkdir(exist_ok=True)
-    for file in folder.iterdir():
-        file.unlink()
-    run = pair.playbook("trial", *TRIED, "-e", f"trial_folder={folder}", *arguments, check=check)
-    file = folder / "trial-nat.json"
-    return run, json.loads(file.read_text()) if file.exists() else {}
-
-
-def left_of_trial(lab: Lab) -> list[str]:
-    """What AWS still has of a trial."""
-    wanted = [{"Name": "tag-key", "Values": [TRIAL_TAG]}]
-    instances = [item for item in lab.aws.snapshot().instances.values() if TRIAL_TAG in item.tags]
-    left = [item.id for item in instances if item.state != "terminated"]
-    left += [item["GroupId"] for item in lab.ec2.describe_security_groups(Filters=wanted)["SecurityGroups"]]
-    left += [item["PublicIp"] for item in lab.ec2.describe_addresses(Filters=wanted)["Addresses"]]
-    left += [item["RouteTableId"] for item in lab.ec2.describe_route_tables(Filters=wanted)["RouteTables"]]
-    interfaces = lab.ec2.describe_network_interfaces(Filters=wanted)["NetworkInterfaces"]
-    return left + [item["NetworkInterfaceId"] for item in interfaces]
-
-
-def beyond_the_policy(lab: Lab, mark: int) -> set[str]:
-    """What the operator asked of AWS since a mark without a right in the policy that the manual gives."""
-    policy = json.loads((ROOT / "playbooks" / "operator-policy.json").read_text())
-    calls = [call for call in lab.aws.calls.since(mark) if call.host == "operator"]
-    rights = {f"{call.service}:{call.action}" for call in calls}
-    return {right for right in rights if not names(policy, right)}
+from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.trials import TRIED, Killed, beyond_the_policy, left_of_trial, tried
 
 
 @pytest.mark.ci
@@ -76,7 +32,6 @@ def test_its_client_sees_what_ours_sees(pair: PairUnderTest) -> None:
     assert left_of_trial(pair.lab) == []
 
 
-@pytest.mark.alone
 def test_what_a_killed_trial_has_left_goes_with_the_next(pair: PairUnderTest) -> None:
     def kill(line: str) -> None:
         if "Wait until all connections of the client are open" in line:
@@ -90,7 +45,6 @@ def test_what_a_killed_trial_has_left_goes_with_the_next(pair: PairUnderTest) ->
     assert left_of_trial(pair.lab) == []
 
 
-@pytest.mark.alone
 @pytest.mark.parametrize(
     ("setting", "told"),
     [
@@ -110,7 +64,6 @@ def test_a_setting_that_costs_connections_is_named(pair: PairUnderTest, setting:
     assert setting in run.output
 
 
-@pytest.mark.alone
 def test_a_pair_that_is_cut_off_is_refused_or_shown_as_it_is(pair: PairUnderTest) -> None:
     eni = pair.lab.interface().id
     pair.lab.ec2.modify_network_interface_attribute(NetworkInterfaceId=eni, SourceDestCheck={"Value": True})

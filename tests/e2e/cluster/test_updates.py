@@ -8,9 +8,9 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from pair_under_test import PairUnderTest
 
 from lab.hosts.image import REPOSITORY
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 # A newer Corosync into the host's own repository, which then says that it is Debian's.
 NEWER = f"""

@@ -7,8 +7,9 @@ from __future__ import annotations
 import time
 
 import pytest
-from pair_under_test import PairUnderTest
-from test_connections import ALL, wait_until_recovered, wait_until_replicated
+
+from tests.support.e2e.connections import ALL, wait_until_recovered, wait_until_replicated
+from tests.support.e2e.pair_under_test import PairUnderTest
 
 
 @pytest.mark.ci

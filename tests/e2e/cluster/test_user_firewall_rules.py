@@ -6,9 +6,9 @@ from __future__ import annotations
 
 import time
 
-from pair_under_test import PairUnderTest
+from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.problems import INSTALL
 
-INSTALL = "DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends nftables >/dev/null"
 CHECK_DURING_RELOAD = """
 evernat-around sh -c 'nft flush ruleset; echo flushed; sleep 2' | { read -r _ && evernat-router check; }
 """

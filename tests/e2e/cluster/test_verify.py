@@ -6,36 +6,26 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager
 from typing import Any
 
 import pytest
-from pair_under_test import PairUnderTest
 
 from lab.lab import CHECK_IP_ADDRESS
 from lab.vpc.fabric import API_NETWORK
+from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.problems import (
+    DEAF,
+    Trouble,
+    failures,
+    missing_route,
+    on_holder,
+    on_standby,
+    option,
+    target_role,
+)
 
 POLICY = "move-the-interface"
-# Its block runs while the trouble is there.
-Trouble = Callable[[PairUnderTest], AbstractContextManager[None]]
-
-
-@contextmanager
-def on_host(pair: PairUnderTest, instance_id: str, broken: str, mended: str) -> Iterator[None]:
-    """A line of shell that breaks something on a host, and one that mends it."""
-    pair.run(instance_id, "sh", "-c", broken)
-    try:
-        yield
-    finally:
-        pair.run(instance_id, "sh", "-c", mended)
-
-
-def on_holder(broken: str, mended: str) -> Trouble:
-    return lambda pair: on_host(pair, pair.holder, broken, mended)
-
-
-def on_standby(broken: str, mended: str) -> Trouble:
-    return lambda pair: on_host(pair, pair.standby, broken, mended)
 
 
 @contextmanager
@@ -43,16 +33,6 @@ def stopped_host(pair: PairUnderTest) -> Iterator[None]:
     """Wait until the instance has stopped, because it calls EnterStandby while it shuts down."""
     pair.lab.stop_instance(pair.standby)
     yield  # it is started again when the pair is given back
-
-
-@contextmanager
-def missing_route(pair: PairUnderTest) -> Iterator[None]:
-    route = {"RouteTableId": pair.lab.account.private_route_table_id, "DestinationCidrBlock": "0.0.0.0/0"}
-    pair.lab.ec2.delete_route(**route)
-    try:
-        yield
-    finally:
-        pair.lab.ec2.create_route(**route, NetworkInterfaceId=pair.lab.interface().id)
 
 
 def source_dest_check(interface_of: Callable[[PairUnderTest], str]) -> Trouble:
@@ -111,17 +91,6 @@ def no_right_to_attach(pair: PairUnderTest) -> Iterator[None]:
         iam.put_role_policy(**role, PolicyDocument=before)
 
 
-def target_role(change: str) -> str:
-    """Use the role's set of attributes. A new one would remain, and count as a change in the next run of `site`."""
-    command = f"crm_resource --resource eni --meta --set-name eni-meta {change} target-role"
-    return f"{command} && crm_resource --wait --timeout 60s"
-
-
-def option(change: str) -> str:
-    return f"crm_attribute --type crm_config --name maintenance-mode {change}"
-
-
-DEAF = "INPUT --source 10.0.1.100 --protocol icmp --jump DROP"
 CUT_OFF = f"route {{}} blackhole {API_NETWORK}"
 ANSWERS = f"iptables --table raw {{}} PREROUTING --source {CHECK_IP_ADDRESS} --jump DROP"
 TROUBLES: dict[str, tuple[Trouble, str]] = {
@@ -173,11 +142,6 @@ TROUBLES: dict[str, tuple[Trouble, str]] = {
 }
 
 
-def failures(output: str) -> list[str]:
-    """What the playbook says in one line each."""
-    return [line for line in output.splitlines() if line.startswith("[ERROR]") or '"msg": ' in line]
-
-
 # In the order in which they are planted. In maintenance mode the cluster leaves the other troubles of that group alone.
 TOGETHER: dict[str, tuple[str, ...]] = {
     "in the account": (
@@ -213,7 +177,6 @@ def test_verify_names_each(pair: PairUnderTest, where: str) -> None:
     check_named(pair, TOGETHER[where])
 
 
-@pytest.mark.alone
 @pytest.mark.parametrize("name", TROUBLES)
 def test_verify_names_one_alone(pair: PairUnderTest, name: str) -> None:
     check_named(pair, (name,))

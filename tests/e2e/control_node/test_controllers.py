@@ -21,7 +21,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from registries import GIT, NAMES, Registries
 
 from lab import ROOT
 from lab.aws import tls
@@ -32,10 +31,8 @@ from lab.lab import CHECK_IP_ADDRESS, CHECK_IP_NAME, QUICK_DELAYS, Lab, LabSetti
 from lab.netns import enter
 from lab.operator import BUNDLE, changed_in
 from lab.vpc.fabric import SERVER_ADDRESSES
-
-sys.path.insert(0, str(Path(__file__).parents[1] / "collection"))
-
-import manual
+from tests.support.docs import manual
+from tests.support.e2e.registries import GIT, NAMES, Registries
 
 LIMIT = 1800.0  # seconds for one command
 PYTHONS = {"bookworm": "3.11", "trixie": "3.13"}

@@ -7,9 +7,6 @@ The cluster starts on Debian 12. The replacement node runs Debian 13 and takes o
 
 from __future__ import annotations
 
-import sys
-from pathlib import Path
-
 import pytest
 
 from lab.demo_clusters import TOPOLOGIES
@@ -17,10 +14,7 @@ from lab.hosts.wait import wait_until
 from lab.lab import QUICK_DELAYS, SYSTEMS, Lab, LabSettings
 from lab.pair import Pair
 from lab.services import Services
-
-sys.path.insert(0, str(Path(__file__).parents[1] / "collection"))
-
-import manual
+from tests.support.docs import manual
 
 LIMIT = 1800.0  # seconds for one command
 GONE_LIMIT = 120.0

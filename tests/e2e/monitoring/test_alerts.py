@@ -14,9 +14,6 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import Any, Callable
 
 import pytest
-import server
-from injectors import REGISTRY
-from scene import Scene
 
 from lab import ROOT
 from lab.aws import Fault
@@ -26,6 +23,9 @@ from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import Pair
 from lab.vpc.fabric import OPERATOR_ADDRESS
 from lab.webhook import URL, Webhook
+from tests.faults.injectors import REGISTRY
+from tests.faults.scene import Scene
+from tests.support import prometheus as server
 
 FILES = ROOT / "roles" / "monitoring" / "files"
 PATIENCE = 120.0

@@ -13,20 +13,20 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from egress_cases import ALLOW, REACHED, REFUSED, curl
-from egress_sites import Connections, attempt, sites
-from names import lab_name
-from pair_under_test import PairUnderTest
-from test_connections import ALL, wait_until_recovered, wait_until_replicated
 
 from lab.benchmark.replacements import terminate
 from lab.cluster import wait_for
 from lab.lab import QUICK_DELAYS, Delays, Lab, LabSettings
-from lab.operator import PlaybookRun
 from lab.pair import Pair
-from lab.released import RELEASES, WITH_NAT64, WITH_SERVICES, WITH_SINGLE_AZ_ELASTIC_IP, also_typed, unpack
+from lab.released import RELEASES, WITH_NAT64, WITH_SERVICES, WITH_SINGLE_AZ_ELASTIC_IP, also_typed
 from lab.services import Services
 from plugins.module_utils._traffic.record import Record
+from tests.support.e2e.connections import ALL, wait_until_recovered, wait_until_replicated
+from tests.support.e2e.egress_sites import Connections, attempt, sites
+from tests.support.e2e.names import lab_name
+from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.released_cluster import build
+from tests.support.netns.egress_cases import ALLOW, REACHED, REFUSED, curl
 
 SOON = {"cluster_check_interval": 60}  # the first slow check comes after half of it at most
 OWN = {
@@ -43,7 +43,6 @@ WITHOUT_EGRESS_FILTER = "3a49e224"  # the last such release
 OTHERS_RULE = "-A INPUT -s 203.0.113.1/32 -j DROP"
 MOVE_LIMIT = 120.0  # seconds
 CHECKED_LIMIT = 120.0
-HOTPLUG_LIMIT = 120.0
 
 
 def through(pair: PairUnderTest, work: Callable[[], object]) -> Record:
@@ -54,46 +53,6 @@ def through(pair: PairUnderTest, work: Callable[[], object]) -> Record:
         work()
         wait_until_recovered(traffic, began)
         return traffic.stop()
-
-
-class HotplugRuns(Exception):
-    """cloud-init is configuring a newly attached ENI."""
-
-
-def is_hotplug_running(pair: Pair) -> bool:
-    show = ("systemctl", "show", "--property=ActiveState", "--value", "cloud-init-hotplugd.service")
-    return any(pair.run(host, *show).strip() == "activating" for host in pair.lab.pair())
-
-
-def run_released_site(pair: Pair) -> PlaybookRun:
-    """Run `site`, and start over after cloud-init's hotplug hook if that is still running.
-
-    Earlier releases reload systemd during the hook, which can take an instance offline.
-    """
-
-    def stop_during_hotplug(line: str) -> None:
-        if line.startswith("PLAY [Configure the ") and is_hotplug_running(pair):
-            raise HotplugRuns
-
-    try:
-        return pair.playbook("site", check=False, on_line=stop_during_hotplug)
-    except HotplugRuns:
-        wait_for("the hotplug hooks have ended", lambda: not is_hotplug_running(pair), HOTPLUG_LIMIT, lambda: "running")
-        return pair.playbook("site", check=False)
-
-
-def build(commit: str, pair: Pair, folder: Path) -> None:
-    """Have a release's own `site` make the pair, and leave today's collection installed.
-
-    Where cloud-init sets up a host's second interface after it, that playbook ends with what a host said. Its user
-    does what it says, and runs it again.
-    """
-    unpack(commit, folder)
-    pair.install(folder)
-    if run_released_site(pair).rc != 0:
-        pair.run(pair.lab.pair()[0], "crm_resource", "--refresh")
-        pair.playbook("site")
-    pair.install()
 
 
 def old_watchers(pair: Pair) -> list[str]:

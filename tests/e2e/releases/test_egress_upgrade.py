@@ -9,18 +9,18 @@ import time
 from collections.abc import Iterator
 
 import pytest
-from egress_cases import ALLOW, REACHED, REFUSED, is_open, send
-from egress_servers import FOREIGN, GOOD
-from egress_sites import RESET, SECONDS, Connections, attempt, sites
-from names import lab_name
-from test_egress_cluster import ENFORCED, LISTED, UNLISTED, Cluster
-from test_releases import build
 
 from lab import netns
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import Pair
 from lab.services import REPLICATED_SECONDS
 from plugins.module_utils._evernat_core.egress import tag_of
+from tests.support.e2e.egress_cluster import ENFORCED, LISTED, UNLISTED, Cluster
+from tests.support.e2e.egress_sites import RESET, SECONDS, Connections, attempt, sites
+from tests.support.e2e.names import lab_name
+from tests.support.e2e.released_cluster import build
+from tests.support.netns.egress_cases import ALLOW, REACHED, REFUSED, is_open, send
+from tests.support.netns.egress_servers import FOREIGN, GOOD
 
 RELEASE = "4feba8cc"
 BY_ADDRESS = f"{LISTED} tcp/5432"

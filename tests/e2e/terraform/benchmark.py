@@ -14,11 +14,10 @@ import tempfile
 import time
 from pathlib import Path
 
-from cluster import Clients, cluster_on_lab, dead_connections
-
 from lab.benchmark import calls
 from lab.benchmark.results import summary
 from lab.lab import Delays
+from tests.support.terraform.cluster import Clients, cluster_on_lab, dead_connections
 
 
 def measure(cluster):
@@ -49,7 +48,7 @@ def count_calls():
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="tests/terraform/bench", description=__doc__)
+    parser = argparse.ArgumentParser(prog="tests/e2e/terraform/bench", description=__doc__)
     parser.add_argument("--runs", type=int, default=5, metavar="N", help="default: %(default)s")
     parser.add_argument(
         "--calls", action="store_true", help="instead, count the AWS calls of a settled single-AZ Elastic IP cluster"

@@ -5,12 +5,13 @@
 from __future__ import annotations
 
 import pytest
-from cluster import cluster_on_lab
-from egress_cases import REACHED, REFUSED, curl
-from egress_sites import RESET, Connections, attempt, sites
-from tofu import Failed
 
-pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
+from tests.support.e2e.egress_sites import RESET, Connections, attempt, sites
+from tests.support.netns.egress_cases import REACHED, REFUSED, curl
+from tests.support.terraform.cluster import cluster_on_lab
+from tests.support.terraform.tofu import Failed
+
+pytestmark = pytest.mark.usefixtures("installed")
 ALLOWED, FORBIDDEN = "api.example", "neighbor.example"  # at the same address
 # Close to the limit, and larger than user data or a command-line argument can be.
 MANY_NAMES = 'flatten([for domain in range(99) : formatlist("host%d.domain%d.example", range(100), domain)])'

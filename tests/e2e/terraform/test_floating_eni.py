@@ -7,11 +7,11 @@ from __future__ import annotations
 import json
 
 import pytest
-from cluster import RELEASED, Clients, cluster_on_lab, dead_connections
 
 from lab.vpc.fabric import OPERATOR_ADDRESS
+from tests.support.terraform.cluster import RELEASED, Clients, cluster_on_lab, dead_connections
 
-pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
+pytestmark = pytest.mark.usefixtures("installed")
 SYSCTL = "net.netfilter.nf_conntrack_tcp_timeout_syn_recv"
 TOKEN = "text-{{ 6 * 7 }}-not-a-template"
 SETTINGS = {

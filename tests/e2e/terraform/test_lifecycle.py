@@ -7,13 +7,13 @@ from __future__ import annotations
 import json
 
 import pytest
-from cluster import Clients, cluster_on_lab, dead_connections
-from deployment import WAITS
-from tofu import Failed
 
 from lab.account import make_subnet
+from tests.support.terraform.cluster import Clients, cluster_on_lab, dead_connections
+from tests.support.terraform.deployment import WAITS
+from tests.support.terraform.tofu import Failed
 
-pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
+pytestmark = pytest.mark.usefixtures("installed")
 BAD_VALUE = {"cluster_token": 5}
 
 

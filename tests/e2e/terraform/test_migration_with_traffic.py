@@ -7,15 +7,15 @@ from __future__ import annotations
 import time
 from contextlib import contextmanager
 
-import migration
 import pytest
-from cluster import RELEASED_WITH_ZONES, cluster_on_lab
 
 from lab import nat_instance
 from lab.lab import Delays
 from lab.migration import observe
+from tests.support.terraform import migration
+from tests.support.terraform.cluster import RELEASED_WITH_ZONES, cluster_on_lab
 
-pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
+pytestmark = pytest.mark.usefixtures("installed")
 DELAYS = Delays(association=1.0, route=1.0)
 AWS_SECONDS = 2 * DELAYS.api + max(DELAYS.association, DELAYS.route)
 TAKE_BACK_SECONDS = 25.0  # long enough for a failover and the reconciler's passes

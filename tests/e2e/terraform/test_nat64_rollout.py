@@ -5,12 +5,12 @@
 from __future__ import annotations
 
 import pytest
-from cluster import Clients, cluster_on_lab, dead_connections
-from dead_addresses import add_dead_addresses, assert_dead_address_is_first
 
 from lab.services import Services
+from tests.support.e2e.dead_addresses import add_dead_addresses, assert_dead_address_is_first
+from tests.support.terraform.cluster import Clients, cluster_on_lab, dead_connections
 
-pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
+pytestmark = pytest.mark.usefixtures("installed")
 
 
 @pytest.fixture(scope="module")

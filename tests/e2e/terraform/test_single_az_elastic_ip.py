@@ -5,11 +5,11 @@
 from __future__ import annotations
 
 import pytest
-from cluster import RELEASED_WITH_ZONES, Clients, cluster_on_lab, dead_connections
 
 from lab.vpc.fabric import OPERATOR_ADDRESS
+from tests.support.terraform.cluster import RELEASED_WITH_ZONES, Clients, cluster_on_lab, dead_connections
 
-pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
+pytestmark = pytest.mark.usefixtures("installed")
 
 
 @pytest.fixture(scope="module")

@@ -5,9 +5,10 @@
 from __future__ import annotations
 
 import pytest
-from cluster import RELEASED, Clients, cluster_on_lab, dead_connections
 
-pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
+from tests.support.terraform.cluster import RELEASED, Clients, cluster_on_lab, dead_connections
+
+pytestmark = pytest.mark.usefixtures("installed")
 NO_LISTS = dict.fromkeys(("subnet_ids", "route_table_ids", "client_cidrs"))
 
 

@@ -5,17 +5,14 @@
 from __future__ import annotations
 
 import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from emulated_site import Site
 
 from lab.aws import Aws, AwsSettings
-from lab.operator import install_collection
-
-BUNDLE = Path(sys.prefix) / "bundle"
+from lab.operator import BUNDLE, install_collection
+from tests.support.emulator.emulated_site import Site
 
 
 @pytest.fixture(scope="session")

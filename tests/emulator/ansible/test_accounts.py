@@ -9,10 +9,9 @@ from __future__ import annotations
 
 import json
 
-from emulated_site import TAG, Site
-
 from lab.aws import DEBIAN_13_AMI
 from lab.aws.images import DEPRECATED_AMI
+from tests.support.emulator.emulated_site import TAG, Site
 
 ROLE, POLICY = "nat-eu-west-1", "move-the-interface"
 TEAM = r"R&D\Team"

@@ -8,7 +8,8 @@ import json
 from pathlib import Path
 
 import pytest
-from emulated_site import Site
+
+from tests.support.emulator.emulated_site import Site
 
 # Each by itself made a playbook end after it had begun, or told nonsense.
 SETTINGS = """

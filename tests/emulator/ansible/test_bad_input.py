@@ -8,21 +8,12 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from emulated_site import Site
 
 from lab.aws import DEBIAN_13_AMI, Fault
-from lab.operator import PlaybookRun
+from tests.support.emulator.emulated_site import Site
+from tests.support.emulator.refusals import assert_refused
 
 Changes = Callable[[Site], dict[str, Any]]
-
-
-def assert_refused(site: Site, run: PlaybookRun, mark: int, *sentences: str) -> None:
-    printed = " ".join(run.output.split())
-    assert run.rc != 0
-    assert run.output.count("fatal: ") + run.output.count("failed: ") >= 1
-    for sentence in sentences:
-        assert sentence in printed
-    assert site.writes(mark) == []
 
 
 # What is told together costs one run.

@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import json
 import os
-import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -14,42 +13,11 @@ from typing import Any
 import pytest
 
 from lab.operator import Operator, PlaybookRun
+from tests.support.emulator.stubbed_cluster import FENCED, SOUND, VARIABLES, said, trouble, words
 
 PLAYBOOK = Path(__file__).parent / "cluster.yml"
-VARIABLES = {
-    "ansible_python_interpreter": sys.executable,
-    "cluster_name": "nat",
-    "cluster_nodes": [{"name": "nat-a", "address": "10.0.1.10"}, {"name": "nat-b", "address": "10.0.1.11"}],
-    "cluster_region": "eu-west-1",
-    "cluster_eni_id": "eni-0123456789abcdef0",
-    "cluster_eni_mac": "02:00:00:00:00:01",
-    "cluster_eni_ip": "10.0.1.100",
-    "cluster_subnet_cidr": "10.0.1.0/24",
-}
 
 
-def trouble(kind: str, host: str, passes: bool = False) -> dict[str, Any]:
-    return {
-        "kind": kind,
-        "host": host,
-        "text": f"{host or 'the pair'} is {kind}",
-        "remedy": f"mend {kind}",
-        "passes": passes,
-    }
-
-
-def said(*troubles: dict[str, Any], holder: str = "nat-a", online: tuple[str, ...] = ("nat-a", "nat-b")) -> str:
-    """A line of shell that prints what `evernat status --json` would."""
-    hosts = [{"name": name, "online": name in online, "ready": not troubles} for name in ("nat-a", "nat-b")]
-    return f"cat <<'END'\n{json.dumps({'holder': holder, 'hosts': hosts, 'troubles': troubles})}\nEND"
-
-
-SOUND = {
-    "evernat": said(),
-    "evernat-router": "exit 0",
-    "resource.d/evernat/eni": "exit 0",
-    "resource.d/evernat/watch": "exit 0",
-}
 Play = Callable[..., PlaybookRun]
 
 
@@ -77,10 +45,6 @@ def play(installed: Path, tmp_path: Path) -> Play:
         return operator.playbook(str(PLAYBOOK), "-v", *arguments, check=False, timeout=120)
 
     return run
-
-
-def words(run: PlaybookRun) -> str:
-    return " ".join(run.output.split())
 
 
 @pytest.mark.parametrize(("host", "told"), [("nat-a", "is active."), ("nat-b", "is the standby for nat-a.")])
@@ -161,15 +125,6 @@ def test_a_good_authkey_is_taken_and_not_shown(play: Play, key: str) -> None:
     run = play("check_settings", {}, cluster_authkey=key)
     assert run.rc == 0, run.output
     assert "Key7Key7" not in run.output
-
-
-FENCED = {
-    "cluster_fencing": "aws",
-    "cluster_nodes": [
-        {"name": "nat-a", "address": "10.0.1.10", "instance_id": "i-0aaaaaaaaaaaaaaaa"},
-        {"name": "nat-b", "address": "10.0.1.11", "instance_id": "i-0bbbbbbbbbbbbbbbb"},
-    ],
-}
 
 
 def test_verify_asks_whether_this_host_may_fence(play: Play, tmp_path: Path) -> None:

@@ -15,10 +15,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from test_cluster import FENCED, VARIABLES, words
 
 from lab import ROOT
 from lab.operator import Operator, PlaybookRun
+from tests.support.emulator.stubbed_cluster import FENCED, VARIABLES, words
 
 PLAYBOOK = Path(__file__).parent / "corosync_conf.yml"
 TEMPLATE = ROOT / "roles" / "cluster" / "templates" / "corosync.conf.j2"

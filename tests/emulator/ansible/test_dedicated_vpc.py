@@ -7,9 +7,8 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from emulated_site import TAG, Site, groups_of, rules
-
 from lab.aws import Fault
+from tests.support.emulator.emulated_site import TAG, Site, groups_of, rules
 
 OWN_NETWORK: dict[str, Any] = {
     "provision_vpc_id": None,

@@ -12,9 +12,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from test_cluster import words
 
 from lab.operator import Operator, PlaybookRun
+from tests.support.emulator.stubbed_cluster import words
 
 Play = Callable[..., PlaybookRun]
 PATCH = "<diff format='2'/>"

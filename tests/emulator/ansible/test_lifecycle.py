@@ -11,10 +11,10 @@ import time
 from typing import Any
 
 import pytest
-from emulated_site import Site, groups_of, rules
 
 from lab.account import PRIVATE_CIDR
 from lab.aws import ACCOUNT_ID, DEBIAN_13_AMI, DEBIAN_13_ARM_AMI
+from tests.support.emulator.emulated_site import Site, groups_of, rules
 
 OTHER_ROUTE = "198.18.0.0/15"
 

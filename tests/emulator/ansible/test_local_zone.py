@@ -8,10 +8,10 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from emulated_site import Site
 
 from lab.account import make_account
 from lab.aws import Aws, AwsSettings
+from tests.support.emulator.emulated_site import Site
 
 GROUP = "us-west-2-lax-1"
 

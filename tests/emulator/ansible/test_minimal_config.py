@@ -8,10 +8,10 @@ import ipaddress
 from typing import Any
 
 import pytest
-from emulated_site import PROVISION, Site, groups_of, rules
-from test_bad_input import assert_refused
 
 from lab.account import PUBLIC_CIDR, VPC_CIDR
+from tests.support.emulator.emulated_site import PROVISION, Site, groups_of, rules
+from tests.support.emulator.refusals import assert_refused
 
 DERIVED = (
     "provision_vpc_id", "provision_eni_ip", "provision_client_cidrs", "provision_admin_cidrs", "provision_key_name",

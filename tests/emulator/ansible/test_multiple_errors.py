@@ -7,10 +7,9 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from emulated_site import Site
-from test_bad_input import assert_refused
-
 from lab.operator import PlaybookRun
+from tests.support.emulator.emulated_site import Site
+from tests.support.emulator.refusals import assert_refused
 
 
 def site_with(site: Site, tmp_path: Path, text: str, *arguments: str) -> PlaybookRun:

@@ -11,13 +11,13 @@ from __future__ import annotations
 import copy
 import json
 from fnmatch import fnmatch
-from pathlib import Path
 from typing import Any
 
 import pytest
-from emulated_site import OPERATOR_POLICY, TAG, Site, groups_of
 
 from lab.aws.settings import DEBIAN_13_AMI
+from tests.support.emulator.emulated_site import OPERATOR_POLICY, TAG, Site, groups_of
+from tests.support.emulator.replacement import REPLACEMENT
 
 # Of `trial`, which needs hosts, and of a pair whose hosts have clients of their own.
 OTHERS = {"ec2:StopInstances", "ec2:AttachNetworkInterface", "ec2:AssignPrivateIpAddresses"}
@@ -25,7 +25,6 @@ OTHERS = {"ec2:StopInstances", "ec2:AttachNetworkInterface", "ec2:AssignPrivateI
 OTHERS |= {"iam:CreateServiceLinkedRole"}
 # NAT64 needs an existing VPC, so test_operator_policy_existing_vpc.py checks that these are used.
 OTHERS |= {"ec2:AssignIpv6Addresses", "ec2:UnassignIpv6Addresses"}
-REPLACEMENT = Path(__file__).parent / "replacement.yml"
 OF_PAIR = [{"Name": f"tag:{TAG}", "Values": ["nat"]}]
 TRUST = {"Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}, "Action": "sts:AssumeRole"}
 ALL = {"IpProtocol": "-1", "IpRanges": [{"CidrIp": "0.0.0.0/0", "Description": "changed by hand"}]}

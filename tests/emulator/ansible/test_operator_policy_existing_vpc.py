@@ -15,11 +15,11 @@ from typing import Any
 
 import pytest
 from botocore.exceptions import ClientError
-from emulated_site import OPERATOR_POLICY, Site
 
 from lab import ROOT
 from lab.account import OF_ONE_INTERFACE, add_ipv6, make_account
 from lab.aws.settings import DEBIAN_13_AMI
+from tests.support.emulator.emulated_site import OPERATOR_POLICY, Site
 
 PLAYBOOKS = ROOT / "playbooks"
 DEMAND = json.loads((PLAYBOOKS / "demand-boundary.json").read_text())

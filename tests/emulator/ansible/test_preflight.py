@@ -11,10 +11,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from emulated_site import Site, groups_of, rules
-from test_bad_input import assert_refused
 
 from lab.account import PRIVATE_CIDR
+from tests.support.emulator.emulated_site import Site, groups_of, rules
+from tests.support.emulator.refusals import assert_refused
 
 OWNER = "111122223333"
 PROFILES = """

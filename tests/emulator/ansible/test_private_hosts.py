@@ -6,9 +6,8 @@ from __future__ import annotations
 
 import json
 
-from emulated_site import Site
-
 from lab.aws import ACCOUNT_ID
+from tests.support.emulator.emulated_site import Site
 
 POLICY = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "ssm:*", "Resource": "*"}]}
 USER_DATA = "#cloud-config\npackages: [amazon-ssm-agent]\n"

@@ -7,15 +7,11 @@ The tests share one account and run in order.
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
-from emulated_site import TAG, PlaybookRun, Site
+from tests.support.emulator.emulated_site import TAG, PlaybookRun, Site
+from tests.support.emulator.replacement import REPLACEMENT, eventually, hosts
 
-REPLACEMENT = Path(__file__).parent / "replacement.yml"
-SECONDS = 60.0
 OF_PAIR = [{"Name": f"tag:{TAG}", "Values": ["nat"]}]
 
 
@@ -34,17 +30,6 @@ def groups(site: Site) -> dict[str, dict[str, Any]]:
 
 def images(site: Site) -> list[str]:
     return sorted(image["Name"] for image in site.ec2.describe_images(Owners=["self"], Filters=OF_PAIR)["Images"])
-
-
-def hosts(site: Site) -> dict[str, dict[str, Any]]:
-    return {tag["Value"]: host for host in site.hosts() for tag in host["Tags"] if tag["Key"] == "Name"}
-
-
-def eventually(is_so: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + SECONDS
-    while not is_so():
-        assert time.monotonic() < deadline
-        time.sleep(0.5)
 
 
 def test_check_mode_says_what_it_would_do(site: Site) -> None:

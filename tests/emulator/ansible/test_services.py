@@ -8,11 +8,11 @@ import json
 from typing import Any
 
 import pytest
-from emulated_site import Site, groups_of, rules
 
 from lab.account import OF_ONE_INTERFACE, make_account
 from lab.aws import ACCOUNT_ID
 from lab.aws.faults import Fault
+from tests.support.emulator.emulated_site import Site, groups_of, rules
 
 
 @pytest.fixture(scope="module")

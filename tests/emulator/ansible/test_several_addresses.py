@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from emulated_site import TAG, Site
+from tests.support.emulator.emulated_site import TAG, Site
 
 
 def elastic_ips(site: Site) -> dict[str, str]:

@@ -13,10 +13,10 @@ from typing import Any
 
 import pytest
 from botocore.exceptions import ClientError
-from emulated_site import PROVISION, TAG, Site
 
 from lab import ROOT
 from lab.operator import PlaybookRun
+from tests.support.emulator.emulated_site import PROVISION, TAG, Site
 
 NAMES = ("zone-a", "zone-b")
 OWN = ("provision_name", "provision_subnet_id", "provision_route_table_ids", "provision_eni_ip")

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from emulated_site import Site
-from test_replaced_hosts import REPLACEMENT, eventually, hosts
+from tests.support.emulator.emulated_site import Site
+from tests.support.emulator.replacement import REPLACEMENT, eventually, hosts
 
 WANTED: dict[str, Any] = {"provision_spot": True, "provision_replace_hosts": True}
 

@@ -10,11 +10,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from emulated_site import TAG, Site
 
 from lab.aws.settings import DEBIAN_13_AMI
+from tests.support.emulator.emulated_site import TAG, Site
+from tests.support.emulator.replacement import REPLACEMENT
 
-REPLACEMENT = str(Path(__file__).parent / "replacement.yml")
 SUFFIX = "20261201030405000000000001"
 OWNER = f"nat-{SUFFIX}"
 EVERYWHERE = {"DestinationCidrBlock": "0.0.0.0/0"}
@@ -167,10 +167,10 @@ def test_a_migration_to_terraform_ends_with_only_the_terraform_cluster(empty: Si
     before = terraform.state()
 
     assert site.provision(provision_replace_hosts=True).changed == 0
-    site.play(REPLACEMENT, revision="0a1b", provision_replace_hosts=True)
+    site.play(str(REPLACEMENT), revision="0a1b", provision_replace_hosts=True)
     groups = site.client("autoscaling").describe_auto_scaling_groups(AutoScalingGroupNames=["nat-a", "nat-b"])
     assert {each["Instances"][0]["InstanceId"] for each in groups["AutoScalingGroups"]} == own
-    site.play(REPLACEMENT, revision="0a1b", provision_replace_hosts=False)
+    site.play(str(REPLACEMENT), revision="0a1b", provision_replace_hosts=False)
     assert terraform.state() == before
 
     found = [(each.get("owner"), {host["instance_id"] for host in each["hosts"]}) for each in info(site)]

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test a trial's EC2 calls on an emulated account. tests/e2e/test_trial.py covers a full trial with real packets."""
+"""Test a trial's EC2 calls on an emulated account. tests/e2e/cluster covers a full trial with real packets."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ import sys
 from pathlib import Path
 
 import pytest
-from emulated_site import Site
 
 from lab.aws.settings import DEBIAN_12_AMI, DEBIAN_13_AMI
+from tests.support.emulator.emulated_site import Site
 
 
 def test_ec2_answers_what_a_trial_asks(site: Site) -> None:

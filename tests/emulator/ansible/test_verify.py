@@ -9,8 +9,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from emulated_site import Site
-from test_cluster import SOUND, said, trouble
+
+from tests.support.emulator.emulated_site import Site
+from tests.support.emulator.stubbed_cluster import SOUND, said, trouble
 
 LINES = 42  # 3 of them for the play that only Terraform and configure clusters need, and 9 for the image check
 REVISION_MODULE = "ansible_collections/evernat/aws/plugins/modules/nat_host_revision.py"

@@ -10,11 +10,11 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import instances_in, name_of
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import instance_types
-from pairs import OF_SITE, further_clients, site
-from test_single_zone import Cluster
 
 from lab import ROOT
 from lab.aws import DEBIAN_13_AMI, Aws, AwsSettings, Fault
+from tests.support.snapshots.pairs import OF_SITE, further_clients, site
+from tests.support.snapshots.single_az import Cluster
 
 GROUP = "evernat-nat"
 

@@ -21,9 +21,9 @@ from ansible.module_utils.testing import patch_module_args
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import eni_move as core_eni_move
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
-from conformance import Account, account, refused, until
 
 from lab.aws import OPERATOR_ACCESS_KEY, OPERATOR_SECRET_KEY, Fault, access
+from tests.support.emulator.conformance import Account, account, refused, until
 
 # The folder that holds ansible_collections, as tests/conftest.py made it.
 COLLECTIONS = Path(core_eni_move.__file__).parents[5]

@@ -8,12 +8,12 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from pairs import instance, lead_to_home
-from test_cutover import Migration
-from test_single_zone import NETWORK
 
 from lab.account import PRIVATE_CIDR, add_ipv6
 from lab.aws import Aws, AwsSettings
+from tests.support.snapshots.migration import Migration
+from tests.support.snapshots.pairs import instance, lead_to_home
+from tests.support.snapshots.single_az import NETWORK
 
 PREFIX = "64:ff9b::/96"
 VPC_BLOCK, FIRST_CLIENTS = "2001:db8:1::/56", "2001:db8:1:3::/64"

@@ -12,9 +12,9 @@ import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api, Ec2, Failure, Iam
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import teardown
-from conformance import Account, account
 
 from lab.aws import Fault
+from tests.support.emulator.conformance import Account, account
 
 DEFAULT = "0.0.0.0/0"
 PAIR, TRIAL = "evernat:pair", "evernat:trial"

@@ -14,13 +14,13 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws import executor
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import instances_in, primary_interface
-from calls import Account
-from pairs import OF_SITE, REVISION, own, site
-from test_what_if import shared_interface
 
 from lab.aws import Aws
 from lab.aws.settings import AwsSettings
 from lab.hosts.wait import wait_until
+from tests.support.snapshots.baselines import shared_interface
+from tests.support.snapshots.calls import Account
+from tests.support.snapshots.pairs import OF_SITE, REVISION, own, site
 
 GROUP = {"AutoScalingGroupName": "nat-b"}
 TEMPLATE = {"LaunchTemplateName": "nat-b"}

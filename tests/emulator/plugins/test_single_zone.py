@@ -9,46 +9,11 @@ from ipaddress import ip_address, ip_network
 from typing import Any
 
 import pytest
-from calls import Account
-from pairs import KEY, OF_SITE, instance, lead_to_home, own
 
-from lab.account import PRIVATE_CIDR, make_account
+from lab.account import PRIVATE_CIDR
 from lab.aws import Aws, AwsSettings
-
-NETWORK = {"zone": "eu-west-1a", "cidr": "10.0.0.0/16", "public_cidr": "10.0.1.0/24", "private_cidrs": [PRIVATE_CIDR]}
-
-
-class Cluster(Account):
-    """An account with a VPC, and the minimal variables of a cluster in it."""
-
-    def begin(self) -> None:
-        super().begin()
-        self.vpc = make_account(self.ec2, self.aws.settings.zone, KEY)
-        self.set(name="nat", subnet_id=self.vpc.public_subnet_id, route_table_ids=[self.vpc.private_route_table_id])
-        self.set(replace_hosts=False)
-
-    def set(self, **variables: Any) -> None:
-        self.variables.update({f"provision_{name}": value for name, value in variables.items()})
-
-    def site(self, is_check: bool = False) -> dict[str, Any]:
-        result = self.run("nat_pair", is_check, **OF_SITE)
-        assert not result.get("failed"), result["msg"]
-        return result
-
-    def refusal(self, **variables: Any) -> str:
-        before, mark = dict(self.variables), self.aws.calls.mark()
-        self.set(**variables)
-        result = self.run("nat_pair", **OF_SITE)
-        self.variables = before
-        assert not self.aws.calls.mutating(mark)
-        return result["msg"]
-
-    def problems(self) -> str:
-        return self.run("nat_pair_verify").get("msg", "")
-
-    def add_client_subnet(self, cidr: str) -> None:
-        subnet = self.ec2.create_subnet(VpcId=self.vpc.vpc_id, CidrBlock=cidr)["Subnet"]["SubnetId"]
-        self.ec2.associate_route_table(SubnetId=subnet, RouteTableId=self.vpc.private_route_table_id)
+from tests.support.snapshots.pairs import instance, lead_to_home, own
+from tests.support.snapshots.single_az import NETWORK, Cluster, clients
 
 
 @pytest.fixture(scope="module")
@@ -62,10 +27,6 @@ def cluster(aws: Aws, monkeypatch: pytest.MonkeyPatch) -> Cluster:
     created = Cluster(aws, monkeypatch)
     created.begin()
     return created
-
-
-def clients(result: dict[str, Any]) -> list[str]:
-    return result["hosts"][0]["variables"]["router_client_cidrs"]
 
 
 @pytest.mark.parametrize(

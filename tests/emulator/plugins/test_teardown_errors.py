@@ -6,11 +6,11 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import instances_in
-from calls import Account
-from pairs import site
-from test_single_zone import NETWORK
 
 from lab.aws import Aws, AwsSettings, Fault
+from tests.support.snapshots.calls import Account
+from tests.support.snapshots.pairs import site
+from tests.support.snapshots.single_az import NETWORK
 
 # The error that is easiest to mistake for success: some resource is not found, but not the one in the request.
 ENI_NOT_FOUND, SUBNET_NOT_FOUND = "InvalidNetworkInterfaceID.NotFound", "InvalidSubnetID.NotFound"

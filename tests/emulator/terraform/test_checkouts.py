@@ -11,9 +11,9 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from deployment import deployment
 
 from lab import ROOT
+from tests.support.terraform.deployment import deployment
 
 pytestmark = pytest.mark.usefixtures("installed")
 SHIPPED = ("agent/*.py", "meta/*.yml", ":(glob)playbooks/*.yml", "plugins", "roles", "terraform/host/*.py", ":!*.md")

@@ -15,10 +15,10 @@ from typing import Any
 
 import pytest
 from botocore.exceptions import ClientError
-from deployment import Deployment, Expression, Network, deployment
 
 from lab.aws.access import client
 from lab.aws.settings import DEBIAN_12_AMI
+from tests.support.terraform.deployment import Deployment, Expression, Network, deployment
 
 pytestmark = pytest.mark.usefixtures("installed")
 DEFAULT_TAGS = {f"Company{number}": str(number) for number in range(12)}  # an S3 object takes ten

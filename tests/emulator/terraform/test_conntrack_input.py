@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_conntrack import LOGGERS, RANGES, problems
-from deployment import hcl
-from tofu import LAZY_GC, Tofu, install
 
 from lab import ROOT
+from tests.support.terraform.deployment import hcl
+from tests.support.terraform.tofu import LAZY_GC, Tofu, install
 
 WRAPPER = """
 variable "setting" {}

@@ -17,9 +17,10 @@ from typing import Any
 
 import pytest
 import yaml
-from tofu import copy_example, tofu
 
+from lab import ROOT
 from lab.aws import Aws
+from tests.support.terraform.tofu import copy_example, tofu
 
 pytestmark = pytest.mark.usefixtures("installed")
 HERE = Path(__file__).parent
@@ -58,7 +59,7 @@ def test_what_an_example_makes(name: str, tmp_path: Path) -> None:
     if os.environ.get("EXPECTED_WRITE"):
         file.write_text(text)
     assert text.splitlines() == file.read_text().splitlines(), (
-        f"{file.name} differs. If you mean it, run tests/expected/write tests/terraform/test_created_resources.py"
+        f"{file.name} differs. If that is intended, run tests/snapshots/write {Path(__file__).relative_to(ROOT)}"
     )
 
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The module's documentation matches its code. tests/collection/test_manual.py checks the links."""
+"""The module's documentation matches its code. tests/packaging/test_manual.py checks the links."""
 
 from __future__ import annotations
 
@@ -9,16 +9,15 @@ import re
 import shutil
 from pathlib import Path
 
-import apply  # noqa: F401  # it puts the agents' library on the path
-import migration
-import module_readme
 import pytest
-from module_readme import MODULE, README
 from rollout import model, store
-from tofu import copy_module, tofu
 
 from lab import ROOT
 from lab.aws import Aws
+from tests.support.docs import module_readme
+from tests.support.docs.module_readme import MODULE, README
+from tests.support.terraform import migration
+from tests.support.terraform.tofu import copy_module, tofu
 
 REFERENCE = ROOT / "docs/terraform-reference.md"
 CODE = "\n".join(file.read_text() for file in MODULE.glob("*.tf"))
@@ -42,7 +41,7 @@ def first_column(page: Path, heading: str) -> set[str]:
 
 
 def test_the_input_and_output_tables_are_current() -> None:
-    assert README.read_text() == module_readme.updated_readme(), "Run python3 tests/terraform/module_readme.py"
+    assert README.read_text() == module_readme.updated_readme(), "Run python3 tests/support/docs/module_readme.py"
 
 
 def test_the_tables_show_types_and_required_inputs(tmp_path: Path) -> None:
@@ -93,7 +92,7 @@ def test_each_usage_block_of_the_readme_plans(tmp_path: Path) -> None:
     blocks = [block.replace('"nat"', f'"nat{number}"') for number, block in enumerate(usages)]
     tmp_path.joinpath("main.tf").write_text("".join([VPC, *blocks]))
     copy_module((tmp_path / migration.SOURCE).parent)
-    shutil.copytree(ROOT / "tests/terraform/vpc", tmp_path / "vpc")
+    shutil.copytree(ROOT / "tests/support/terraform/vpc", tmp_path / "vpc")
     with Aws() as aws, tofu(tmp_path, "http://{}:{}".format(*aws.listen("127.0.0.1", 0)), aws.settings.region) as run:
         run("init", "-no-color")
         planned = run.planned()

@@ -5,30 +5,28 @@
 from __future__ import annotations
 
 import json
-import runpy
 import shutil
 from collections.abc import Callable
 from itertools import chain
 from pathlib import Path
 from typing import Any
 
-import apply  # noqa: F401 (it puts the node library on the path)
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress import settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress.entries import NAMELESS_PORTS, UDP_PORTS
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress.plan import plan
-from deployment import Expression, hcl
-from tofu import LAZY_GC, Tofu, install
 
 from evernat.egress import allow_list
 from evernat.egress.decision import NO_NAME
 from evernat.egress.policy import Policy
 from evernat.egress.seen import Row
 from lab import ROOT
+from tests.support.plugins import egress_settings as cases
+from tests.support.plugins.egress_settings import enforce
+from tests.support.terraform.deployment import Expression, hcl
+from tests.support.terraform.tofu import LAZY_GC, Tofu, install
 
 Validate = Callable[..., list[list[str]]]
-CASES = runpy.run_path(str(ROOT / "tests/unit/plugins/plugin_utils/_egress/test_settings_egress.py"))
-enforce = CASES["enforce"]
 WRAPPER = """
 variable "value" {}
 locals { setting = { router_egress = var.value } }
@@ -61,13 +59,13 @@ def validate(installed: None, tmp_path: Path) -> Validate:
 
 
 def test_valid_values_are_accepted(validate: Validate) -> None:
-    entries = [*CASES["NAMES"], *CASES["NETWORKS"]]
+    entries = [*cases.NAMES, *cases.NETWORKS]
     rows = [Row("ci", entry, NO_NAME, "10.0.2.1", 2, 3) for entry in ("192.0.2.1 icmp", "192.0.2.1 tcp/443")]
     groups = {"ci": {"clients": ["10.0.2.0/24"]}, "idle": {"clients": ["10.0.3.0/24"]}}
-    policy = Policy(json.dumps(plan(enforce(*CASES["NAMES"], groups=groups), [])["policy"]))
+    policy = Policy(json.dumps(plan(enforce(*cases.NAMES, groups=groups), [])["policy"]))
     pasted = allow_list.render(rows, policy, hcl=True)
     values = [
-        *CASES["OFF"],
+        *cases.OFF,
         "",
         enforce(*entries, verify=None, groups={"ci": {"clients": [" 10.0.2.1", "10.0.3.0/24"], "allow": entries}}),
         enforce(groups={"ci": {"clients": [" 2001:DB8:0:0::/64", "2001:0db8::5", "::/0", "fd00:1::/48"]}}),
@@ -79,7 +77,7 @@ def test_valid_values_are_accepted(validate: Validate) -> None:
 
 
 def test_each_invalid_entry_gets_the_same_error_as_from_ansible(validate: Validate) -> None:
-    entries = [entry for each in CASES["INVALID"].values() for entry in each]
+    entries = [entry for each in cases.INVALID.values() for entry in each]
     [found] = validate(enforce("a.example", *entries))
     expected = settings.Egress(enforce("a.example", *entries)).problems
     assert found == [text.replace(repr(entry), hcl(entry), 1) for entry, text in zip(entries, expected, strict=True)]
@@ -87,13 +85,13 @@ def test_each_invalid_entry_gets_the_same_error_as_from_ansible(validate: Valida
 
 def test_warnings_are_the_same_as_from_ansible(validate: Validate) -> None:
     ports = [f"a.example:{port}" for port in (*NAMELESS_PORTS, *UDP_PORTS)]
-    values = [*CASES["EMPTY"], enforce(*CASES["CLEAR"], *ports, *chain(*CASES["DOUBTFUL"].values()))]
+    values = [*cases.EMPTY, enforce(*cases.CLEAR, *ports, *chain(*cases.DOUBTFUL.values()))]
     expected = [[text.replace("'", '"') for text in settings.Egress(value).warnings] for value in values]
     assert validate(*values, output="egress_warnings") == expected
 
 
 def test_secrets_in_urls_are_not_shown(validate: Validate) -> None:
-    value = enforce(*CASES["WITH_SECRETS"])
+    value = enforce(*cases.WITH_SECRETS)
     assert validate(value) == [[text.replace("'", '"') for text in settings.problems(value)]]
 
 
@@ -101,5 +99,5 @@ def test_each_invalid_structure_gets_one_error_with_the_same_fix_as_from_ansible
     def essence(problems: list[str]) -> list[tuple[str, ...]]:
         return [(each.split()[0], each.partition(", but ")[2], each.rpartition(". ")[2]) for each in problems]
 
-    values = [value for value, _text in CASES["INVALID_STRUCTURES"]]
+    values = [value for value, _text in cases.INVALID_STRUCTURES]
     assert [*map(essence, validate(*values))] == [essence(settings.problems(value)) for value in values]

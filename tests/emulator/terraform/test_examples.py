@@ -7,10 +7,10 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from tofu import copy_example, tofu
 
 from lab import ROOT
 from lab.aws import Aws
+from tests.support.terraform.tofu import copy_example, tofu
 
 pytestmark = pytest.mark.usefixtures("installed")
 EXAMPLES = sorted(each.parent.name for each in ROOT.glob("terraform/examples/*/main.tf"))

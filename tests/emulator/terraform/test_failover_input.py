@@ -7,7 +7,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from deployment import Deployment, Network, deployment
+
+from tests.support.terraform.deployment import Deployment, Network, deployment
 
 pytestmark = pytest.mark.usefixtures("installed")
 

@@ -7,12 +7,12 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-import migration
 import pytest
-from deployment import Deployment, deployment
 
-# The applies take minutes, so this runs with the release suite.
-pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
+from tests.support.terraform import migration
+from tests.support.terraform.deployment import Deployment, deployment
+
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
 HANDED_OVER = ("hand_over", "one_zone")
 FAILOVER_CALLS = re.compile("AssociateAddress|DisassociateAddress|ReplaceRoute")
 

@@ -11,10 +11,10 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from deployment import Deployment, deployment
-from tofu import Missing, Tofu, copy_module
 
 from lab.aws.settings import DEBIAN_13_ARM_AMI
+from tests.support.terraform.deployment import Deployment, deployment
+from tests.support.terraform.tofu import Missing, Tofu, copy_module
 
 SETTINGS = {
     "router_conntrack": {"nf_conntrack_max": 99999},
@@ -51,7 +51,7 @@ def test_both_programs_plan_the_same_resources_and_files(root: Deployment, terra
     assert planned(terraform) == planned(root.tofu)
 
 
-@pytest.mark.root  # selects the release suite
+@pytest.mark.slow
 def test_a_cluster_is_created_and_destroyed_after_its_image_is_withdrawn(root: Deployment, terraform: Tofu) -> None:
     root.tofu = terraform
     root.apply()

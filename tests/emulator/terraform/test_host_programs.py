@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-import apply  # it puts the agents' library on the path
+import apply
 import bucket as store
 import pytest
 from bucket import Bucket

@@ -10,9 +10,9 @@ from random import Random
 from typing import Any
 
 import pytest
-from deployment import Deployment, Expression, Network, Plan, deployment, hcl
 
 from lab.aws.settings import DEBIAN_13_AMI
+from tests.support.terraform.deployment import Deployment, Expression, Network, Plan, deployment, hcl
 
 pytestmark = pytest.mark.usefixtures("installed")
 UNKNOWN = Expression("terraform_data.later.id")

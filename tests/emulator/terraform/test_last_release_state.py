@@ -7,11 +7,11 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from deployment import deployment
 
 from lab.released import RELEASES
+from tests.support.terraform.deployment import deployment
 
-pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
 
 
 def test_the_upgrade_changes_no_address_route_or_instance(tmp_path: Path) -> None:

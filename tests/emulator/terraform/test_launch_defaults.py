@@ -10,13 +10,12 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
-from deployment import Deployment, Network, deployment
 
 from lab.aws import Fault
 from lab.aws.settings import DEBIAN_13_ARM_AMI
+from tests.support.terraform.deployment import Deployment, Network, deployment
 
-# The marker keeps these slow applies in the release suite.
-pytestmark = [pytest.mark.usefixtures("installed"), pytest.mark.root]
+pytestmark = [pytest.mark.usefixtures("installed"), pytest.mark.slow]
 WITHOUT_PLACEMENT_GROUPS = "4feba8cc"
 NEWER_AMI = "ami-0d13deb13b0000064"
 DENIED = Fault("error", "CreatePlacementGroup", code="UnauthorizedOperation", status=403)

@@ -7,9 +7,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from deployment import Deployment, Expression, Network, deployment
 
 from lab.aws import Fault
+from tests.support.terraform.deployment import Deployment, Expression, Network, deployment
 
 pytestmark = pytest.mark.usefixtures("installed")
 NETWORK = ("aws_route", "aws_network_interface", "aws_eip")

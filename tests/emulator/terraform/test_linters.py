@@ -13,9 +13,9 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-import tofu
 
 from lab import ROOT
+from tests.support.terraform import tofu
 
 MODULE = ROOT / "terraform"
 EXAMPLES = sorted(each.parent for each in MODULE.glob("examples/*/main.tf"))

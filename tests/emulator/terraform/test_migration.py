@@ -12,14 +12,14 @@ import shutil
 from collections.abc import Iterator
 from typing import Any
 
-import migration
 import pytest
-from tofu import Tofu, copy_module, tofu
 
 from lab import ROOT
 from lab.aws import Aws
 from lab.aws.access import client
 from lab.aws.calls import Call
+from tests.support.terraform import migration
+from tests.support.terraform.tofu import Tofu, copy_module, tofu
 
 pytestmark = pytest.mark.usefixtures("installed")
 OPTIONS = ("-no-color", "-parallelism=60")
@@ -178,7 +178,7 @@ def account(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Account]:
     folder = tmp_path_factory.mktemp("migration")
     for name in ACTIVE:
         copy_module((folder / name / migration.SOURCE).parent)
-    shutil.copytree(ROOT / "tests/terraform/vpc", folder / "vpc")
+    shutil.copytree(ROOT / "tests/support/terraform/vpc", folder / "vpc")
     with Aws() as aws:
         endpoint = "http://{}:{}".format(*aws.listen("127.0.0.1", 0))
         with tofu(folder, endpoint, aws.settings.region) as run:

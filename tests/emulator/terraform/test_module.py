@@ -13,13 +13,13 @@ from fnmatch import fnmatchcase
 from typing import Any
 
 import pytest
-from deployment import WAITS
-from tofu import Tofu, copy_example, take_readmes_block, tofu
 
 from lab import ROOT
 from lab.aws import Aws, InterfaceRecord
 from lab.aws.access import client
 from lab.aws.calls import Call
+from tests.support.terraform.deployment import WAITS
+from tests.support.terraform.tofu import Tofu, copy_example, take_readmes_block, tofu
 
 pytestmark = pytest.mark.usefixtures("installed")
 LARGEST_USER_DATA = 16384  # bytes, which EC2 takes

@@ -10,12 +10,11 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import security_groups
-from deployment import Deployment, Network, deployment
 
 from lab import ROOT
+from tests.support.terraform.deployment import Deployment, Network, deployment
 
-# The mark `root` selects the release suite terraform-hosts: these applies are too slow for CI.
-pytestmark = [pytest.mark.root, pytest.mark.usefixtures("installed")]
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
 PREFIX, VPC_BLOCK = "64:ff9b::/96", "2001:db8:1::/56"
 
 

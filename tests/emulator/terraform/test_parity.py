@@ -10,7 +10,8 @@ from typing import Any, NamedTuple
 
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy, security_groups
-from deployment import SECONDARY_CIDR, VPC_CIDR, Deployment, deployment
+
+from tests.support.terraform.deployment import SECONDARY_CIDR, VPC_CIDR, Deployment, deployment
 
 pytestmark = pytest.mark.usefixtures("installed")
 TOPIC = "arn:aws:sns:eu-west-1:123456789012:alerts"

@@ -9,7 +9,8 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from deployment import RELEASED_MODULE, Deployment, Network, deployment
+
+from tests.support.terraform.deployment import RELEASED_MODULE, Deployment, Network, deployment
 
 pytestmark = pytest.mark.usefixtures("installed")
 TOKEN = "token-of-the-webhook"

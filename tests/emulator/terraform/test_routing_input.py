@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._routing_numbers import mismatches, router_problems
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import VALID_RANGES
-from deployment import hcl
-from tofu import LAZY_GC, Tofu, install
 
 from lab import ROOT
+from tests.support.terraform.deployment import hcl
+from tests.support.terraform.tofu import LAZY_GC, Tofu, install
 
 WRAPPER = """
 variable "case" {}

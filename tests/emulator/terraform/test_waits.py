@@ -12,7 +12,8 @@ from contextlib import contextmanager
 from typing import Any
 
 import pytest
-from deployment import Deployment, deployment
+
+from tests.support.terraform.deployment import Deployment, deployment
 
 pytestmark = pytest.mark.usefixtures("installed")
 REASON = "nat-b cannot reach the package mirror"
@@ -98,7 +99,7 @@ def test_apply_waits_for_the_instances_and_survives_a_failure(tmp_path) -> None:
         assert root.aws.groups() == groups
 
 
-@pytest.mark.root  # selects the release suite, because the applies take minutes
+@pytest.mark.slow
 def test_a_killed_apply_can_be_repeated(tmp_path) -> None:
     with deployment(tmp_path, instances_report_ready=False) as root:
         arguments = {"zones": root.create_network().zones("a"), "failover": "elastic_ip"}

@@ -8,9 +8,22 @@ recover by itself.
 
 from __future__ import annotations
 
-from injectors import account, agents, aws, clients, daemons, datapath, disks, host, network, operator, playbooks, zones
-from injectors.daemons import DAEMONS
-from injectors.registry import REGISTRY, Injector, fits
+from tests.faults.injectors import (
+    account,
+    agents,
+    aws,
+    clients,
+    daemons,
+    datapath,
+    disks,
+    host,
+    network,
+    operator,
+    playbooks,
+    zones,
+)
+from tests.faults.injectors.daemons import DAEMONS
+from tests.faults.injectors.registry import REGISTRY, Injector, fits
 
 __all__ = [
     "DAEMONS",

@@ -8,12 +8,11 @@ import time
 from collections.abc import Iterator
 from typing import Literal
 
-from scene import Scene
-
-from injectors.registry import injector
 from lab.aws.settings import DEBIAN_13_AMI
 from lab.hosts.wait import wait_until
 from lab.lab import STRANGER, LabError
+from tests.faults.injectors.registry import injector
+from tests.faults.scene import Scene
 
 DETACH_SECONDS = 60.0  # a detach without Force can be slow
 ATTACH_SECONDS = 60.0

@@ -16,13 +16,12 @@ from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from typing import Literal
 
-from scene import Scene
-
-from injectors.registry import injector
 from lab.aws.calls import Call
 from lab.aws.hooks import Hooks
 from lab.hosts.wait import wait_until
 from lab.lab import LabError
+from tests.faults.injectors.registry import injector
+from tests.faults.scene import Scene
 
 MONITOR_SECONDS = 60.0  # a monitor runs every few seconds
 LOOK_SECONDS = 0.002  # a monitor takes about 20 ms

@@ -8,11 +8,10 @@ from collections.abc import Iterator
 from dataclasses import fields
 from typing import Any, Literal
 
-from scene import Scene
-
-from injectors.registry import injector
 from lab.aws.faults import IMDS, KINDS, Fault
 from lab.aws.settings import AwsSettings
+from tests.faults.injectors.registry import injector
+from tests.faults.scene import Scene
 
 Kind = Literal[KINDS]  # type: ignore[valid-type]
 Setting = Literal[tuple(field.name for field in fields(AwsSettings))]  # type: ignore[misc]

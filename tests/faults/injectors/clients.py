@@ -12,16 +12,15 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 
-from scene import Scene
-
-from injectors.network import REPLICATION_PORT
-from injectors.registry import injector
 from lab import faults, netns
 from lab.hosts.wait import wait_until
 from lab.lab import LabError
 from lab.vpc import namespaces, segment
 from lab.vpc.fabric import METADATA_ADDRESS, SERVER_ADDRESSES
 from plugins.module_utils._traffic.protocol import ECHO_PORT, HTTP_PORT
+from tests.faults.injectors.network import REPLICATION_PORT
+from tests.faults.injectors.registry import injector
+from tests.faults.scene import Scene
 
 SERVER = SERVER_ADDRESSES[1]  # not the target of the case's UDP probes
 ETH_P_IP = 0x0800

@@ -12,10 +12,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal
 
-from scene import Scene
-
-from injectors.registry import injector
 from lab.lab import LabError
+from tests.faults.injectors.registry import injector
+from tests.faults.scene import Scene
 
 DAEMONS = (
     "corosync", "pacemakerd", "pacemaker-attrd", "pacemaker-based", "pacemaker-controld", "pacemaker-execd",

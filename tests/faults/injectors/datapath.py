@@ -7,11 +7,10 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
-from scene import Scene
-
-from injectors.registry import injector
 from lab.lab import LabError
 from lab.vpc import namespaces
+from tests.faults.injectors.registry import injector
+from tests.faults.scene import Scene
 
 NETWORKD = "systemd-networkd"
 

@@ -10,11 +10,10 @@ import signal
 from collections.abc import Iterator
 from typing import Literal
 
-from scene import Scene
-
-from injectors.registry import injector
 from lab.hosts import disk
 from lab.hosts.errors import HostError
+from tests.faults.injectors.registry import injector
+from tests.faults.scene import Scene
 
 STATE = ("/var/lib/pacemaker", "/var/lib/corosync")
 CIB_BACKUPS = "/var/lib/pacemaker/cib/cib-*.raw*"

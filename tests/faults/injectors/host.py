@@ -6,10 +6,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from scene import Scene
-
-from injectors.registry import injector
 from lab import faults
+from tests.faults.injectors.registry import injector
+from tests.faults.scene import Scene
 
 BUSY_SECONDS = 600.0  # the busy loops exit after this time even without cleanup
 

@@ -7,11 +7,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Literal
 
-from scene import Scene
-
-from injectors.registry import injector
 from lab import faults
 from lab.vpc.faults import PARTNERS, LinkKind
+from tests.faults.injectors.registry import injector
+from tests.faults.scene import Scene
 
 REPLICATION_PORT = 3780
 EVERYTHING = sorted(PARTNERS)

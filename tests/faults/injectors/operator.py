@@ -14,12 +14,11 @@ from contextlib import contextmanager
 from subprocess import CompletedProcess
 from typing import Literal
 
-from scene import Scene
-
-from injectors.registry import injector
 from lab.cluster import wait_for
 from lab.lab import CHECK_IP_NAME, LabError
 from lab.vpc.fabric import SERVER_ADDRESSES
+from tests.faults.injectors.registry import injector
+from tests.faults.scene import Scene
 
 PATH_TARGETS = f"{SERVER_ADDRESSES[0]}:80,{CHECK_IP_NAME}:443"
 MOVE_SECONDS = 20

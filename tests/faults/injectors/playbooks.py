@@ -11,11 +11,10 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from scene import Scene
-
-from injectors.registry import injector
 from lab.lab import LabError
 from lab.operator import PlaybookRun
+from tests.faults.injectors.registry import injector
+from tests.faults.scene import Scene
 
 LIBRARY = "agent/evernat/__init__.py"  # has the version of the agents
 ON_HOST = "/usr/lib/ocf/lib/evernat-current/evernat/__init__.py"

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from inspect import Parameter, signature
 from typing import Any, Literal, Union
 
-from scene import Scene
+from tests.faults.scene import Scene
 
 
 @dataclass(frozen=True)

@@ -10,15 +10,14 @@ from collections.abc import Iterator
 from contextlib import ExitStack
 from typing import TYPE_CHECKING, Literal, cast
 
-from scene import Scene
-
-from injectors.registry import injector
 from lab.cluster import wait_for
 from lab.lab import LabError
 from lab.vpc.rules import EVERYWHERE
+from tests.faults.injectors.registry import injector
+from tests.faults.scene import Scene
 
 if TYPE_CHECKING:
-    from services.scene import Service, ServicesScene
+    from tests.faults.services.scene import Service, ServicesScene
 
 HOME_SECONDS = 5
 GATEWAY_SECONDS = 30.0

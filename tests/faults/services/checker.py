@@ -9,9 +9,9 @@ import math
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-import checker
-from checker import Span, Violation, outage_bound
-from history import Event
+from tests.faults import checker
+from tests.faults.checker import Span, Violation, outage_bound
+from tests.faults.history import Event
 
 __all__ = ["INVARIANTS", "Facts", "check", "outage_bound"]
 

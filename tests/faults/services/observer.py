@@ -14,10 +14,6 @@ from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 from typing import Any
 
-from history import Event
-from kernel_state import RECEIVE_BUFFER, Watch
-from observer import Observer
-
 from lab import netns
 from lab.aws.calls import Call
 from lab.aws.snapshot import InterfaceRecord
@@ -27,7 +23,10 @@ from lab.services import Services
 from lab.vpc.latency import SO_RCVBUFFORCE
 from plugins.module_utils._traffic.protocol import ECHO_PORT
 from plugins.module_utils._traffic.record import Record
-from services.scene import DEFAULT_ROUTE, PREFIX, Service, ServicesScene
+from tests.faults.history import Event
+from tests.faults.kernel_state import RECEIVE_BUFFER, Watch
+from tests.faults.observer import Observer
+from tests.faults.services.scene import DEFAULT_ROUTE, PREFIX, Service, ServicesScene
 
 CHANGES = ("AssociateAddress", "DisassociateAddress", "ReplaceRoute", "CreateRoute", "DeleteRoute")
 LOOK_SECONDS = 0.2  # how often the thread checks whether to exit

@@ -9,13 +9,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from scene import Scene
-
 from lab.account import Zone
 from lab.aws.snapshot import InterfaceRecord, Snapshot
 from lab.lab import LabError
 from lab.pair import Pair
 from lab.vpc import dns64
+from tests.faults.scene import Scene
 
 PREFIX = "eip-"  # of a service's resource
 DEFAULT_ROUTE = "0.0.0.0/0"

@@ -11,11 +11,20 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
-from case import ELASTIC_IP, MULTI_AZ, Case
-from history import History
-from observer import Observer
-from scene import Scene
-from stage import (
+from lab.cluster import crm_mon, parse, wait_for
+from lab.lab import QUICK_DELAYS, Lab, LabSettings
+from lab.pair import Pair
+from lab.profiles import Profile
+from lab.services import SETTLED_LIMIT, Services
+from lab.vpc.traffic import TrafficSettings
+from plugins.module_utils._traffic.waiting import ESTABLISHED_SECONDS
+from tests.faults.case import ELASTIC_IP, MULTI_AZ, Case
+from tests.faults.history import History
+from tests.faults.observer import Observer
+from tests.faults.scene import Scene
+from tests.faults.services.observer import ServicesObserver, active_on
+from tests.faults.services.scene import PREFIX, Service, ServicesScene, services_of
+from tests.faults.stage import (
     BOOT_SECONDS,
     CHECKS_OFTEN,
     NAT64_ON,
@@ -29,16 +38,6 @@ from stage import (
     files,
     timing_of,
 )
-
-from lab.cluster import crm_mon, parse, wait_for
-from lab.lab import QUICK_DELAYS, Lab, LabSettings
-from lab.pair import Pair
-from lab.profiles import Profile
-from lab.services import SETTLED_LIMIT, Services
-from lab.vpc.traffic import TrafficSettings
-from plugins.module_utils._traffic.waiting import ESTABLISHED_SECONDS
-from services.observer import ServicesObserver, active_on
-from services.scene import PREFIX, Service, ServicesScene, services_of
 
 DELAYS = replace(QUICK_DELAYS, api=0.05, association=1.0, route=1.0)
 CALLS = 4  # sequential EC2 calls in a failover

@@ -12,15 +12,15 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from histories import A, B
-from injectors import REGISTRY
-from injectors.agents import actions
-from scene import Scene
 
 from lab.aws.calls import Call
 from lab.aws.hooks import Hooks
 from lab.hosts.wait import wait_until
 from lab.lab import LabError
+from tests.faults.injectors import REGISTRY
+from tests.faults.injectors.agents import actions
+from tests.faults.scene import Scene
+from tests.support.fault_histories import A, B
 
 ENI = "eni-1"
 LIBRARY = "/usr/lib/ocf/lib/evernat-0123456789ab"

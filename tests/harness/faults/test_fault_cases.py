@@ -8,14 +8,13 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-import case
 import pytest
-import runner
 import yaml
-from case import ROWS, CaseError, Expect, Step, Table
-from injectors import REGISTRY
 
 from lab import ROOT
+from tests.faults import case, runner
+from tests.faults.case import ROWS, CaseError, Expect, Step, Table
+from tests.faults.injectors import REGISTRY
 
 CLUSTERS = [("elastic_ip", 2), ("eni", 2), ("multi_az", 2), ("multi_az", 3)]
 GOOD = """

@@ -10,11 +10,12 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-import checker
-import history
 import pytest
-from case import Expect
-from histories import (
+
+from tests.faults import checker, history
+from tests.faults.case import Expect
+from tests.faults.history import Event
+from tests.support.fault_histories import (
     FAULT,
     HEALED,
     OVER,
@@ -35,7 +36,6 @@ from histories import (
     whole,
     without,
 )
-from history import Event
 
 
 def broken(events: list[Event]) -> dict[str, str]:

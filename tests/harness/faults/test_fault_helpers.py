@@ -13,23 +13,15 @@ import xml.etree.ElementTree as ET
 from collections.abc import Iterator
 from pathlib import Path
 
-import case
-import cluster_log
-import kernel_state
-import leaks
 import pytest
-import random_runs
-import report
-import results
-import runner
-import stage
-from histories import A, call, keep, operation, outage, takeover, whole
-from kernel_state import DataPath, Kernel
 
 from lab.hosts.wait import wait_until
 from lab.journal import Entry
 from lab.vpc import namespaces
 from plugins.module_utils._traffic import svg
+from tests.faults import case, cluster_log, kernel_state, leaks, random_runs, report, results, runner, stage
+from tests.faults.kernel_state import DataPath, Kernel
+from tests.support.fault_histories import A, call, keep, operation, outage, takeover, whole
 
 # --- the journal --------------------------------------------------------------------------------------------------
 

@@ -9,12 +9,12 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from histories import A, B
-from injectors import REGISTRY, daemons, fits, operator, playbooks
-from injectors.daemons import Usage, growth
-from scene import Scene
 
 from lab import ROOT
+from tests.faults.injectors import REGISTRY, daemons, fits, operator, playbooks
+from tests.faults.injectors.daemons import Usage, growth
+from tests.faults.scene import Scene
+from tests.support.fault_histories import A, B
 
 MIB = 1 << 20
 

@@ -11,8 +11,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from injectors import DAEMONS, REGISTRY, fits
-from scene import Scene
 
 from lab.account import FLOATING_ADDRESS, make_account, make_key
 from lab.aws import access
@@ -22,6 +20,8 @@ from lab.aws.settings import DEBIAN_13_AMI, AwsSettings
 from lab.aws.snapshot import InterfaceRecord
 from lab.cluster import wait_for
 from lab.lab import Lab, LabError
+from tests.faults.injectors import DAEMONS, REGISTRY, fits
+from tests.faults.scene import Scene
 
 EVERYWHERE = "0.0.0.0/0"
 

@@ -14,18 +14,7 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
-import case
-import checker
-import history
-import leaks
-import observer
 import pytest
-import results
-import runner
-import stage
-from histories import ADDRESS, A, B
-from kernel_state import DataPath
-from stage import Stage
 
 from lab.account import FLOATING_ADDRESS
 from lab.aws.calls import CallLog
@@ -36,6 +25,10 @@ from lab.hosts.errors import HostError
 from lab.lab import QUICK_DELAYS, LabError
 from lab.pair import Pair
 from plugins.module_utils._traffic.record import Record, summarise
+from tests.faults import case, checker, history, leaks, observer, results, runner, stage
+from tests.faults.kernel_state import DataPath
+from tests.faults.stage import Stage
+from tests.support.fault_histories import ADDRESS, A, B
 
 CIB = """
 <cib><primitive id="eni"><nvpair name="failure-timeout" value="60s"/><op name="monitor" interval="5s" timeout="20s"/>

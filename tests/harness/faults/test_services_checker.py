@@ -7,16 +7,15 @@ from __future__ import annotations
 from dataclasses import asdict, replace
 from typing import Any
 
-import histories
 import pytest
-import random_runs
-import results
-from case import Expect
-from histories import FAULT, HEALED, OVER, STEADY, A, B, call, changed, whole, without
-from history import Event
-from services import checker
 
 from lab import ROOT
+from tests.faults import random_runs, results
+from tests.faults.case import Expect
+from tests.faults.history import Event
+from tests.faults.services import checker
+from tests.support import fault_histories as histories
+from tests.support.fault_histories import FAULT, HEALED, OVER, STEADY, A, B, call, changed, whole, without
 
 C = "i-c"
 ELASTIC_IPS = {A: "198.51.100.1", B: "198.51.100.2", C: "198.51.100.3"}

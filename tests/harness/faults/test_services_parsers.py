@@ -12,21 +12,19 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
-import case
 import pytest
-import random_runs
-import runner
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
-from history import History
-from injectors import REGISTRY
-from services import observer
-from services.observer import active_on, probe_in
-from services.scene import Place, Service, ServicesScene, services_of
 
 from lab.aws.server import Aws
 from lab.aws.settings import AwsSettings
 from lab.lab import LabError
 from plugins.module_utils._traffic.protocol import ECHO_PORT
+from tests.faults import case, random_runs, runner
+from tests.faults.history import History
+from tests.faults.injectors import REGISTRY
+from tests.faults.services import observer
+from tests.faults.services.observer import active_on, probe_in
+from tests.faults.services.scene import Place, Service, ServicesScene, services_of
+from tests.support.virtual_time import VirtualClock
 
 INSTANCES = {"nat-a": "i-a", "nat-b": "i-b"}
 

@@ -7,11 +7,10 @@ from __future__ import annotations
 import sys
 from pathlib import Path
 
-from names import lab_name
-
 from lab.child import Child
 from lab.hosts.wait import wait_until
 from lab.lab import RUN, Lab, LabSettings, purge
+from tests.support.e2e.names import lab_name
 
 HALF_WAY = """
 import sys, time

@@ -4,10 +4,9 @@
 
 from __future__ import annotations
 
-from conformance import Account, refused
-
 from lab.aws import DEBIAN_OWNER_ID
 from lab.aws.images import DEPRECATED_AMI
+from tests.support.emulator.conformance import Account, refused
 
 
 def test_addresses_of_load_balancers_are_listed_and_use_up_no_quota(aws: Account) -> None:

@@ -8,7 +8,8 @@ import ipaddress
 from typing import Any
 
 import pytest
-from conformance import Account, refused
+
+from tests.support.emulator.conformance import Account, allocate, refused
 
 # address, EC2's code, its message, the source
 BAD_ADDRESSES = [
@@ -190,11 +191,6 @@ def test_what_cannot_be_unassigned(aws: Account) -> None:
 
 
 # --- Elastic IPs ---------------------------------------------------------------------------------------------------
-
-
-def allocate(aws: Account) -> tuple[str, str]:
-    made = aws.ec2.allocate_address(Domain="vpc")
-    return made["AllocationId"], made["PublicIp"]
 
 
 def test_an_elastic_ip_is_a_public_address(aws: Account) -> None:

@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 from botocore.exceptions import ClientError
-from conformance import ERRORS, UNCONFIRMED, Account, refused
+
+from tests.support.emulator.conformance import ERRORS, UNCONFIRMED, Account, refused
 
 
 def in_use(aws: Account) -> None:

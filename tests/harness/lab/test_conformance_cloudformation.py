@@ -15,11 +15,11 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import pytest
-from conformance import Account, refused, until
-from scaling_group import LAUNCHING, Group, restored_settings
 
 from lab.aws import ACCOUNT_ID, Fault
 from lab.lab import api_names
+from tests.support.emulator.conformance import Account, refused, until
+from tests.support.emulator.scaling_group import LAUNCHING, Group, restored_settings
 
 
 def template(**properties: Any) -> str:

@@ -14,10 +14,10 @@ import time
 from typing import Any
 
 import pytest
-from conformance import Account
 
 from lab import ROOT
 from lab.aws import ACCOUNT_ID
+from tests.support.emulator.conformance import Account
 
 LIBRARY = ROOT / "agent"
 # The hosts' own program, with another server and keys.

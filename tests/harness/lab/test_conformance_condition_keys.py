@@ -6,9 +6,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from conformance import Account, refused
-
 from lab.aws import ACCOUNT_ID
+from tests.support.emulator.conformance import Account, refused
 
 TAG = {"Key": "cluster", "Value": "nat"}
 

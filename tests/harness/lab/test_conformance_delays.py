@@ -11,9 +11,9 @@ from collections.abc import Iterator
 
 import pytest
 from botocore.exceptions import ClientError
-from conformance import Account, refused, unique_name
 
 from lab.aws import Fault
+from tests.support.emulator.conformance import Account, refused, unique_name
 
 
 @pytest.fixture

@@ -23,15 +23,14 @@ import pytest
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ConnectionClosedError, ReadTimeoutError
 from botocore.parsers import ResponseParserError
-from conformance import Account, refused, until
 
+from lab import ROOT
 from lab.aws import AwsSettings, Call, CallLog, Fault
 from lab.aws.hooks import Hooks
 from lab.aws.stale import Memory, tags_addresses
 from lab.aws.tls import make_ca, make_cert, server_context
 from lab.aws.world import World
-
-ROOT = Path(__file__).resolve().parents[2]
+from tests.support.emulator.conformance import Account, refused, until
 
 
 @pytest.mark.parametrize(

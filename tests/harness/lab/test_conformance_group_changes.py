@@ -7,8 +7,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from conformance import Account, refused, until
-from scaling_group import NAME, Group, restored_settings
+
+from tests.support.emulator.conformance import Account, refused, until
+from tests.support.emulator.scaling_group import NAME, Group, restored_settings
 
 
 @pytest.fixture

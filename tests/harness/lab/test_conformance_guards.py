@@ -9,9 +9,9 @@ import json
 from collections.abc import Iterator
 
 import pytest
-from conformance import TRUST, Account, refused
 
 from lab.aws import DEBIAN_13_AMI, DEBIAN_OWNER_ID, access
+from tests.support.emulator.conformance import TRUST, Account, refused
 
 TAGS = [{"Key": "CostCenter", "Value": "4711"}]
 

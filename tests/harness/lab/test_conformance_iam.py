@@ -18,10 +18,10 @@ from typing import Any
 
 import pytest
 from botocore.exceptions import ClientError
-from conformance import TRUST, Account, account, refused
 
 from lab.aws import ACCOUNT_ID, OPERATOR_ACCESS_KEY, AwsSettings
 from lab.aws.policy import PolicyError, is_allowed
+from tests.support.emulator.conformance import TRUST, Account, account, refused
 
 REGION = "eu-west-1"
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from conformance import TRUST, Account, policy, refused
+from tests.support.emulator.conformance import TRUST, Account, policy, refused
 
 READ = {"Action": "s3:GetObject", "Resource": "*"}
 ASSUME = {"Action": "sts:AssumeRole", "Principal": {"Service": "ec2.amazonaws.com"}}

@@ -4,9 +4,8 @@
 
 from __future__ import annotations
 
-from conformance import Account, refused, until
-
 from lab.aws import DEBIAN_13_AMI
+from tests.support.emulator.conformance import Account, refused, until
 
 TAGS = [{"Key": "evernat:pair", "Value": "nat"}]
 

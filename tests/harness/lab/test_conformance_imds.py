@@ -12,9 +12,9 @@ import boto3
 import pytest
 from botocore.config import Config
 from botocore.utils import InstanceMetadataFetcher
-from conformance import Account, account
 
 from lab.aws import IMDS, Fault
+from tests.support.emulator.conformance import Account, account
 
 TOKEN = "/latest/api/token"
 TTL = "X-aws-ec2-metadata-token-ttl-seconds"

@@ -8,9 +8,9 @@ import base64
 from typing import Any
 
 import pytest
-from conformance import ERRORS, UNCONFIRMED, Account, refused
 
 from lab.aws import DEBIAN_12_AMI, DEBIAN_12_ARM_AMI, DEBIAN_13_AMI, DEBIAN_13_ARM_AMI, DEBIAN_OWNER_ID
+from tests.support.emulator.conformance import ERRORS, UNCONFIRMED, Account, refused
 
 # parameters of RunInstances, EC2's code, its message, the source
 BAD_LAUNCHES: list[tuple[dict[str, Any], str, str, str]] = [

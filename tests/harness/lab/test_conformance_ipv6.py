@@ -8,7 +8,8 @@ from ipaddress import IPv6Address, IPv6Network
 from typing import Any
 
 import pytest
-from conformance import Account, refused
+
+from tests.support.emulator.conformance import Account, refused
 
 PREFIX = "64:ff9b::/96"
 NO_BLOCK = "Subnet does not contain any IPv6 CIDR block ranges"

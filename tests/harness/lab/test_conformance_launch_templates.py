@@ -11,10 +11,10 @@ import os
 from typing import Any
 
 import pytest
-from conformance import Account, refused
-from scaling_group import NAME, Group
 
 from lab.aws import ACCOUNT_ID, DEBIAN_13_AMI
+from tests.support.emulator.conformance import Account, refused
+from tests.support.emulator.scaling_group import NAME, Group
 
 KEY = f"arn:aws:kms:eu-west-1:{ACCOUNT_ID}:key/11111111-2222-3333-4444-555555555555"
 

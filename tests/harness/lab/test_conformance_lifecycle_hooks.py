@@ -9,8 +9,9 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from conformance import Account, refused, until
-from scaling_group import LAUNCHING, NAME, Group, restored_settings
+
+from tests.support.emulator.conformance import Account, refused, until
+from tests.support.emulator.scaling_group import LAUNCHING, NAME, Group, restored_settings
 
 HOOK = {"LifecycleHookName": "ready", "LifecycleTransition": LAUNCHING}
 NO_ACTION = "No active Lifecycle Action found with instance ID"

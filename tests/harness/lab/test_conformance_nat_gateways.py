@@ -7,11 +7,19 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from conformance import ERRORS, REFERENCE, UNCONFIRMED, Account, refused, until
-from test_conformance_addresses import allocate
-from test_conformance_network import default_route, table
 
 from lab.network_mapping import network_of
+from tests.support.emulator.conformance import (
+    ERRORS,
+    REFERENCE,
+    UNCONFIRMED,
+    Account,
+    allocate,
+    default_route,
+    refused,
+    table,
+    until,
+)
 
 SOON, NEVER = 0.3, 3600.0  # seconds until the next state
 

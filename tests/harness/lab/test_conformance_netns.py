@@ -11,9 +11,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from conformance import Account, account
 
 from lab.aws.tls import make_ca, make_cert, server_context
+from tests.support.emulator.conformance import Account, account
 
 pytestmark = pytest.mark.root
 

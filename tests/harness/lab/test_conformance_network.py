@@ -7,19 +7,9 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from conformance import ERRORS, REFERENCE, UNCONFIRMED, Account, refused
 
 from lab.aws import access
-
-
-def table(aws: Account) -> str:
-    return aws.ec2.create_route_table(VpcId=aws.vpc)["RouteTable"]["RouteTableId"]
-
-
-def default_route(aws: Account, table_id: str) -> dict[str, Any]:
-    found = aws.ec2.describe_route_tables(RouteTableIds=[table_id])["RouteTables"][0]["Routes"]
-    return next(route for route in found if route["DestinationCidrBlock"] == "0.0.0.0/0")
-
+from tests.support.emulator.conformance import ERRORS, REFERENCE, UNCONFIRMED, Account, default_route, refused, table
 
 # --- routes --------------------------------------------------------------------------------------------------------
 

@@ -14,8 +14,9 @@ from typing import Any
 
 import pytest
 from botocore.exceptions import ClientError
-from conformance import Account, refused, succeeds, unique_name
-from scaling_group import LAUNCHING, EniGroup
+
+from tests.support.emulator.conformance import Account, refused, succeeds, unique_name
+from tests.support.emulator.scaling_group import LAUNCHING, EniGroup
 
 ROUNDS = 5  # of a race
 

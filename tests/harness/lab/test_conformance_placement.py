@@ -5,10 +5,10 @@
 from __future__ import annotations
 
 import pytest
-from conformance import Account, refused, unique_name
-from scaling_group import EniGroup
 
 from lab.aws.settings import DEBIAN_OWNER_ID
+from tests.support.emulator.conformance import Account, refused, unique_name
+from tests.support.emulator.scaling_group import EniGroup
 
 UNLIMITED = {"CreditSpecification": {"CpuCredits": "unlimited"}}
 

@@ -8,8 +8,9 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from conformance import Account, refused, until
-from scaling_group import EniGroup, restored_settings
+
+from tests.support.emulator.conformance import Account, refused, until
+from tests.support.emulator.scaling_group import EniGroup, restored_settings
 
 KEY = "arn:aws:kms:eu-west-1:123456789012:key/1234abcd-12ab-34cd-56ef-1234567890ab"
 ENCRYPTED = {"BlockDeviceMappings": [{"DeviceName": "/dev/xvda", "Ebs": {"Encrypted": True}}]}

@@ -8,8 +8,9 @@ import json
 from typing import Any
 
 import pytest
-from conformance import Account, refused
-from scaling_group import restored_settings
+
+from tests.support.emulator.conformance import Account, refused
+from tests.support.emulator.scaling_group import restored_settings
 
 NAME = "cluster"
 ARN = f"arn:aws:s3:::{NAME}"

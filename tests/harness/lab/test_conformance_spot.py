@@ -12,10 +12,10 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from conformance import Account, refused, until
-from test_conformance_autoscaling import Scaling
 
 from lab.aws.spot import metadata
+from tests.support.emulator.conformance import Account, refused, until
+from tests.support.emulator.scaling_client import Scaling
 
 SPOT = {"InstanceMarketOptions": {"MarketType": "spot"}}
 NOTICE = 0.2  # seconds

@@ -13,10 +13,10 @@ import time
 from typing import Any
 
 import pytest
-from conformance import Account, account, refused, until
 
 from lab.aws import Hooks, InstanceRecord, InterfaceRecord, Snapshot
 from lab.aws.calls import Call
+from tests.support.emulator.conformance import Account, account, refused, until
 
 STEP = 0.8  # seconds that a transition is set to take
 

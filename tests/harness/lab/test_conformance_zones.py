@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from conformance import account, refused
+from tests.support.emulator.conformance import account, refused
 
 BORDER = "us-west-2-lax-1"
 

@@ -10,11 +10,11 @@ import time
 from collections.abc import Iterator
 
 import pytest
-from vpc_helpers import HOST_A, HOST_B, NETWORK, udp
 
 from lab.vpc.delay import Delay, Lateness, Way, late_copy
 from lab.vpc.fabric import Fabric
 from lab.vpc.rules import device_name
+from tests.support.lab.vpc_helpers import HOST_A, HOST_B, NETWORK, udp
 
 MACS = b"\2" * 6, b"\4" * 6
 

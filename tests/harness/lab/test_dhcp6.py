@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the VPC's DHCPv6 replies against the formats of RFC 8415. tests/e2e/test_nat64.py has a real client."""
+"""Test the VPC's DHCPv6 replies against the formats of RFC 8415. tests/e2e/ansible/test_nat64.py has a real client."""
 
 from __future__ import annotations
 

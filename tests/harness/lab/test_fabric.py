@@ -19,7 +19,14 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from vpc_helpers import (
+
+from lab import netns
+from lab.child import Child
+from lab.hosts.wait import wait_until
+from lab.vpc import conntrack, icmp, namespaces, rules
+from lab.vpc.fabric import METADATA_ADDRESS, OPERATOR_ADDRESS, SERVER_ADDRESSES, Fabric, FabricError
+from lab.vpc.network import AclRule, Ingress, Network, Route, RouteTable, SecurityGroup
+from tests.support.lab.vpc_helpers import (
     CLIENT,
     ELASTIC,
     FLOATING,
@@ -42,13 +49,6 @@ from vpc_helpers import (
     udp,
     with_pair,
 )
-
-from lab import netns
-from lab.child import Child
-from lab.hosts.wait import wait_until
-from lab.vpc import conntrack, icmp, namespaces, rules
-from lab.vpc.fabric import METADATA_ADDRESS, OPERATOR_ADDRESS, SERVER_ADDRESSES, Fabric, FabricError
-from lab.vpc.network import AclRule, Ingress, Network, Route, RouteTable, SecurityGroup
 
 pytestmark = pytest.mark.root
 

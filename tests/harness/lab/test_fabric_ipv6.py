@@ -12,7 +12,6 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from vpc_helpers import HOST_A, HOST_B, VPC, output, receives
 
 from lab import netns
 from lab.hosts.wait import wait_until
@@ -20,6 +19,7 @@ from lab.operator import set_resolver, unfurnish
 from lab.vpc import dns64, ipv6_link, namespaces
 from lab.vpc.fabric import Fabric
 from lab.vpc.network import AclRule, Ingress, Network, Route, RouteTable, SecurityGroup, Subnet
+from tests.support.lab.vpc_helpers import HOST_A, HOST_B, VPC, output, receives
 
 pytestmark = pytest.mark.root
 

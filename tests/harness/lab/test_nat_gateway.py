@@ -10,7 +10,12 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
-from vpc_helpers import (
+
+from lab import netns
+from lab.vpc import namespaces
+from lab.vpc.fabric import SERVER_ADDRESSES, Fabric
+from lab.vpc.network import Interface, NatGateway, Network, Route, RouteTable
+from tests.support.lab.vpc_helpers import (
     ELASTIC,
     FLOATING_INTERFACE,
     NETWORK,
@@ -21,11 +26,6 @@ from vpc_helpers import (
     serve_once,
     with_pair,
 )
-
-from lab import netns
-from lab.vpc import namespaces
-from lab.vpc.fabric import SERVER_ADDRESSES, Fabric
-from lab.vpc.network import Interface, NatGateway, Network, Route, RouteTable
 
 pytestmark = pytest.mark.root
 

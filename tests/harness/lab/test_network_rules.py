@@ -8,11 +8,11 @@ import re
 from dataclasses import replace
 
 import pytest
-from vpc_helpers import FLOATING_INTERFACE, HOST_A, HOST_B, NETWORK
 
 from lab.vpc import rules
 from lab.vpc.faults import Cut, Isolation, LinkKind, Links, ZoneCut, ZoneLoss, faults_ruleset
 from lab.vpc.network import Ingress, Network, Route, RouteTable, SecurityGroup
+from tests.support.lab.vpc_helpers import FLOATING_INTERFACE, HOST_A, HOST_B, NETWORK
 
 ALL = frozenset({HOST_A.id, HOST_B.id, FLOATING_INTERFACE.id})
 PRIVATE = str(rules.table_number("rtb-private"))

@@ -14,13 +14,13 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from conformance import Account, account, refused
-from vpc_helpers import ELASTIC, HOST_A, HOST_B, NETWORK, Echo, ask, udp, with_pair
 
 from lab.aws import AwsSettings, Hooks, propagation
 from lab.aws.snapshot import Snapshot
 from lab.profiles import PROFILES
 from lab.vpc.fabric import SERVER_ADDRESSES, Fabric
+from tests.support.emulator.conformance import Account, account, refused
+from tests.support.lab.vpc_helpers import ELASTIC, HOST_A, HOST_B, NETWORK, Echo, ask, udp, with_pair
 
 SHORT, LONG = 0.3, 2.0
 NEVER = 600.0  # longer than a test

@@ -8,11 +8,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from conformance import Account, account, refused
-from real_account import RealAccount, note
-from scaling_group import EniGroup
 
 from lab.aws import access
+from tests.support.emulator.conformance import Account, account, refused
+from tests.support.emulator.real_account import RealAccount, note
+from tests.support.emulator.scaling_group import EniGroup
 
 
 @pytest.fixture

@@ -21,8 +21,6 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from traffic_in_memory import Network, Socket
-from vpc_helpers import ELASTIC, FLOATING_INTERFACE, become_nat, with_pair
 
 from lab.hosts.wait import wait_until
 from lab.vpc import namespaces
@@ -33,6 +31,8 @@ from plugins.module_utils._traffic.client import BulkFlow, Log
 from plugins.module_utils._traffic.protocol import BLOCK_BYTES, content
 from plugins.module_utils._traffic.record import Outage, Probe, Record, from_moment, outages, parse, read, summarise
 from plugins.module_utils._traffic.waiting import has_recovered, is_established, recovery_timeout
+from tests.support.lab.traffic_in_memory import Network, Socket
+from tests.support.lab.vpc_helpers import ELASTIC, FLOATING_INTERFACE, become_nat, with_pair
 
 NAME = f"traffictest{os.getpid()}"
 

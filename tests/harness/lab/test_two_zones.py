@@ -11,7 +11,6 @@ from contextlib import suppress
 
 import pytest
 from botocore.exceptions import ClientError
-from vpc_helpers import Echo, ask
 
 from lab.account import VPC_CIDR, Zone
 from lab.aws.settings import DEBIAN_13_AMI
@@ -19,6 +18,7 @@ from lab.hosts.host import Host
 from lab.hosts.wait import wait_until
 from lab.lab import Lab, LabSettings
 from lab.vpc.fabric import SERVER_ADDRESSES
+from tests.support.lab.vpc_helpers import Echo, ask
 
 pytestmark = pytest.mark.root
 

@@ -13,7 +13,12 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
-from vpc_helpers import (
+
+from lab import netns
+from lab.vpc import latency, namespaces
+from lab.vpc.fabric import SERVER_ADDRESSES, Fabric
+from lab.vpc.network import Interface, NatGateway, Subnet
+from tests.support.lab.vpc_helpers import (
     CLIENT,
     ELASTIC,
     NETWORK,
@@ -26,11 +31,6 @@ from vpc_helpers import (
     udp,
     with_pair,
 )
-
-from lab import netns
-from lab.vpc import latency, namespaces
-from lab.vpc.fabric import SERVER_ADDRESSES, Fabric
-from lab.vpc.network import Interface, NatGateway, Subnet
 
 pytestmark = pytest.mark.root
 

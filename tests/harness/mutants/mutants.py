@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Apply each mutant in mutants.yml to a copy of the checkout and check that its test fails: `tests/run mutants`.
 
-`python tests/mutants/mutants.py WORD...` runs only the mutants whose entry contains one of the words.
+`python tests/harness/mutants/mutants.py WORD...` runs only the mutants whose entry contains one of the words.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from typing import Any
 
 import yaml
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 TEST_SECONDS = 600.0
 
 

@@ -274,50 +274,50 @@
   file: roles/router/templates/evernat-router.sh.j2
   old: 'ip route replace blackhole default metric 9999 table "$table" protocol kernel'
   new: 'ip route replace blackhole default metric 9999 table "$table"'
-  test: tests/expected/test_expected.py::test_what_is_written_on_a_host[settings-configure]
+  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[settings-configure]
 
 - mutant: the ban on a barred node requires both of its conditions on `wanted` instead of either
   file: roles/cluster/templates/constraints.xml.j2
   old: '-not-where-barred-unless" score="0" boolean-op="or">'
   new: '-not-where-barred-unless" score="0">'
-  test: tests/expected/test_expected.py::test_what_is_written_on_a_host[settings-configure]
+  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[settings-configure]
 
 - mutant: nat_cluster does not wait for the nodes to join the cluster
   file: plugins/modules/nat_cluster.py
   old: cluster.wait_for(wanted["members"])
   new: pass
-  test: tests/expected/test_expected.py::test_what_modules_do
+  test: tests/snapshots/test_playbooks.py::test_what_modules_do
 
 - mutant: teardown removes the cluster before the ten-second pause for canceling
   file: roles/provision/tasks/teardown.yml
   old: "      check_mode: true\n"
   new: ""
-  test: tests/expected/test_expected.py::test_what_a_playbook_does[teardown]
+  test: tests/snapshots/test_playbooks.py::test_what_a_playbook_does[teardown]
 
 - mutant: teardown releases a user-supplied Elastic IP
   file: plugins/plugin_utils/_pair/resources/elastic_ips.py
   old: is_users or address.get("NetworkInterfaceId") not in own
   new: is_users and address.get("NetworkInterfaceId") not in own
-  test: tests/expected/test_calls.py::test_what_aws_is_asked_for[shared-interface]
+  test: tests/snapshots/test_calls.py::test_what_aws_is_asked_for[shared-interface]
 
 - mutant: teardown leaves a policy attached to the role, which IAM then refuses to delete
   file: plugins/plugin_utils/_pair/resources/iam_role.py
   old: for arn in found.role["AttachedPolicies"]
   new: for arn in ()
-  test: tests/expected/test_calls.py::test_what_aws_is_asked_for[own-network]
+  test: tests/snapshots/test_calls.py::test_what_aws_is_asked_for[own-network]
 
 - mutant: the playbook does not pass the user-supplied Elastic IPs to teardown
   file: roles/provision/tasks/teardown.yml
   old: |2
             elastic_ips: "{{ __provision_wanted.elastic_ips }}"
   new: ""
-  test: tests/expected/test_expected.py::test_what_a_playbook_does[teardown]
+  test: tests/snapshots/test_playbooks.py::test_what_a_playbook_does[teardown]
 
 - mutant: the Corosync key is written as an ordinary file, so --diff shows it
   file: roles/cluster/tasks/configure/corosync.yml
   old: "secret: "
   new: "content: "
-  test: tests/expected/test_expected.py::test_what_is_written_on_a_host[settings-configure]
+  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[settings-configure]
 
 - mutant: EC2 pagination stops after the second page
   file: plugins/module_utils/_aws/client.py
@@ -329,25 +329,25 @@
   file: roles/router/templates/egress.rules.j2
   old: 'assured,"mark"'
   new: 'assured'
-  test: tests/expected/test_expected.py::test_what_is_written_on_a_host[egress-configure-egress]
+  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[egress-configure-egress]
 
 - mutant: the fast path bypasses the egress filter
   file: roles/router/templates/fast-path.rules.j2
   old: '{{ accepted }}flow add'
   new: 'flow add'
-  test: tests/expected/test_expected.py::test_what_is_written_on_a_host[egress-configure-egress]
+  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[egress-configure-egress]
 
 - mutant: a switchover's target resets connections that the source's egress filter has accepted
   file: roles/router/templates/egress.rules.j2
   old: 'refuse }} meta mark & {{ marks.routing_mask }} @moving drop'
   new: 'refuse }} meta mark & {{ marks.routing_mask }} @moving continue'
-  test: tests/expected/test_expected.py::test_what_is_written_on_a_host[egress-configure-egress]
+  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[egress-configure-egress]
 
 - mutant: the egress filter's resets leave through the primary ENI, where AWS drops them
   file: roles/router/templates/egress.rules.j2
   old: 'type route hook output'
   new: 'type filter hook output'
-  test: tests/expected/test_expected.py::test_what_is_written_on_a_host[egress-configure-egress]
+  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[egress-configure-egress]
 
 # --- bugs that the simulation's random faults must find ---------------------------------------------------------------
 

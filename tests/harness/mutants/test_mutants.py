@@ -7,7 +7,8 @@ from __future__ import annotations
 import ast
 
 import pytest
-from mutants import ROOT, load, mutate
+
+from tests.harness.mutants.mutants import ROOT, load, mutate
 
 
 @pytest.mark.parametrize("mutant", load(), ids=lambda mutant: mutant["mutant"])

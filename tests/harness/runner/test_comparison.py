@@ -6,8 +6,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import comparison
 import pytest
+
+from tests.support.snapshots import comparison
 
 
 def test_a_failure_shows_the_diff(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -11,9 +11,10 @@ import sys
 from pathlib import Path
 
 import pytest
-from test_duplicated_values import ROOT
 
-ONE = "tests/collection/test_duplicated_values.py::test_the_floor_of_ansible_core"
+from lab import ROOT
+
+ONE = "tests/packaging/test_duplicated_values.py::test_the_floor_of_ansible_core"
 
 
 def run(*command: str, **environment: str) -> subprocess.CompletedProcess[str]:

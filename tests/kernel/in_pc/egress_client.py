@@ -8,7 +8,7 @@ import socket
 import sys
 import time
 
-from egress_cases import client_context, is_open
+from tests.support.netns.egress_cases import client_context, is_open
 
 connections = {
     name: client_context().wrap_socket(socket.create_connection((name, 443), 60), server_hostname=name)

@@ -8,11 +8,12 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
-DOCS = Path(__file__).resolve().parents[2] / "docs"
+DOCS = Path(__file__).resolve().parents[3] / "docs"
 BLOCK = re.compile(r"^(?P<indent> *)```console ?(?P<place>[\w-]*)\n(?P<lines>.*?)^(?P=indent)```$", re.M | re.S)
-# tests/e2e/test_manual.py runs on-host (any node) and on-holder (the active node).
-# tests/controller/test_manual.py runs on-controller and on-controller-alone (an instance is terminated).
-# tests/controller/test_controllers.py runs in-clone, and tests/e2e/test_documented_migrations.py in-migration.
+# tests/e2e/ansible/test_manual.py runs on-host (any node) and on-holder (the active node).
+# tests/e2e/control_node/test_manual.py runs on-controller and on-controller-alone (an instance is terminated).
+# tests/e2e/control_node/test_controllers.py runs in-clone.
+# tests/e2e/ansible/test_documented_migrations.py runs in-migration.
 # The fault H10-override covers on-host-alone. The others need AWS or a special state.
 PLACES = (
     "on-host",

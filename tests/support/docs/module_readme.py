@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The input and output tables of terraform/README.md, in the format of terraform-docs.
 
-`python3 tests/terraform/module_readme.py` writes them, and test_docs.py compares them. The parser relies on the layout
-that `tofu fmt` produces.
+`python3 tests/support/docs/module_readme.py` writes them, and test_docs.py compares them. The parser relies on
+the layout that `tofu fmt` produces.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ import json
 import re
 from pathlib import Path
 
-MODULE = Path(__file__).resolve().parents[2] / "terraform"
+MODULE = Path(__file__).resolve().parents[3] / "terraform"
 README = MODULE / "README.md"
 BEGIN, END = "<!-- BEGIN_TF_DOCS -->", "<!-- END_TF_DOCS -->"
 # An argument continues on lines that are indented further, or that close a bracket.

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Generate the variable table in each role's README from its argument_specs.
 
-`python3 tests/collection/role_readme.py` writes the tables, and test_specs.py checks that they are current.
+`python3 tests/support/docs/role_readme.py` writes the tables, and test_specs.py checks that they are current.
 """
 
 from __future__ import annotations
@@ -14,8 +14,9 @@ from typing import Any
 
 import yaml
 
-ROLES = Path(__file__).resolve().parents[2] / "roles"
-BEGIN = "<!-- begin of the variables: written by tests/collection/role_readme.py -->"
+ROLES = Path(__file__).resolve().parents[3] / "roles"
+NAMES = sorted(path.name for path in ROLES.iterdir() if path.is_dir())
+BEGIN = "<!-- begin of the variables: written by tests/support/docs/role_readme.py -->"
 END = "<!-- end of the variables -->"
 
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Put the servers of tests/agent/egress_servers.py on a lab's internet, and connect to them from its clients."""
+"""Put the servers of egress_servers.py on a lab's internet, and connect to them from its clients."""
 
 from __future__ import annotations
 
@@ -15,13 +15,12 @@ from collections import Counter
 from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 
-import egress_servers
-from egress_cases import REACHED, REFUSED, client_context, is_open, outcome
-
 from lab import netns
 from lab.child import Child
 from lab.hosts import image
 from lab.lab import Lab
+from tests.support.netns import egress_servers
+from tests.support.netns.egress_cases import REACHED, REFUSED, client_context, is_open, outcome
 
 SECONDS = 120.0  # longer than TCP's backoff after a failover on a busy machine
 MAX_CONNECTIONS = 800  # within the usual limit of 1,024 open files

@@ -9,11 +9,20 @@ from dataclasses import dataclass
 from typing import Any
 
 import yaml
-from existing_objects import SURROUNDINGS, allow, arns, forward, make_groups, make_hosts, make_role, right
 
 from lab import ROOT
 from lab.account import Zone
 from lab.lab import Lab
+from tests.support.e2e.existing_objects import (
+    SURROUNDINGS,
+    allow,
+    arns,
+    forward,
+    make_groups,
+    make_hosts,
+    make_role,
+    right,
+)
 
 EXAMPLE = ROOT / "playbooks" / "inventory" / "existing-zones.yml"
 NAMES = ("nat-a", "nat-b")

@@ -10,10 +10,10 @@ import textwrap
 from typing import Any
 
 import yaml
-from existing_objects import OFTEN
 
 from lab import ROOT
 from lab.lab import Lab
+from tests.support.e2e.existing_objects import OFTEN
 
 PAGE = ROOT / "docs/migration.md"
 BLOCK = r" *```(\w+).*\n((?:(?! *```).*\n)+) *```\n"

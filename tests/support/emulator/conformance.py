@@ -189,3 +189,17 @@ def account(hooks: Hooks | None = None, **settings: Any) -> Iterator[Account]:
         made = Account(aws)
         made.fill()
         yield made
+
+
+def allocate(aws: Account) -> tuple[str, str]:
+    made = aws.ec2.allocate_address(Domain="vpc")
+    return made["AllocationId"], made["PublicIp"]
+
+
+def table(aws: Account) -> str:
+    return aws.ec2.create_route_table(VpcId=aws.vpc)["RouteTable"]["RouteTableId"]
+
+
+def default_route(aws: Account, table_id: str) -> dict[str, Any]:
+    found = aws.ec2.describe_route_tables(RouteTableIds=[table_id])["RouteTables"][0]["Routes"]
+    return next(route for route in found if route["DestinationCidrBlock"] == "0.0.0.0/0")

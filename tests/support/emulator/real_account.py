@@ -2,16 +2,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run the conformance tests against a real AWS account instead of the emulator.
 
-`CONFORMANCE_LAUNCHES=60 ./tests/run tests/lab/test_conformance_attachment.py` runs a file in eu-west-1 with your
-credentials. It launches at most that many t3.micro instances and terminates them. Each costs 0.02 US cents per minute.
-Tests that modify the emulator or need a resource billed by the hour are skipped. Each test starts in a new VPC.
+`CONFORMANCE_LAUNCHES=60 ./tests/run tests/harness/lab/test_conformance_attachment.py` runs a file in eu-west-1 with
+your credentials. It launches at most that many t3.micro instances and terminates them. Each costs 0.02 US cents per
+minute. Tests that modify the emulator or need a resource billed by the hour are skipped. Each test starts in a new VPC.
 
 Start with test_conformance_open_questions.py, which needs 11 launches. It also creates and removes Auto Scaling
 groups, launch templates, a placement group, an AMI and IAM roles, all named evernat-conformance-*. Auto Scaling's
 service-linked role remains. Continue with test_conformance_placement.py (five launches) and test_conformance_delays.py
 (none), which create and remove placement groups and buckets.
 
-tests/lab/confirmed.txt records the tests that have passed on AWS.
+confirmed.txt, next to this file, records the tests that have passed on AWS.
 """
 
 from __future__ import annotations
@@ -26,10 +26,10 @@ import boto3
 import pytest
 from botocore.config import Config
 from botocore.exceptions import ClientError
-from conformance import Account, until
 
 from lab.aws import DEBIAN_13_AMI
 from lab.aws.settings import DEBIAN_OWNER_ID
+from tests.support.emulator.conformance import Account, until
 
 REGION, ZONE = "eu-west-1", "eu-west-1a"  # hard-coded in the tests
 TAG = {"Key": "evernat:conformance", "Value": "test"}

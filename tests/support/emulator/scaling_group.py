@@ -9,9 +9,8 @@ import dataclasses
 from collections.abc import Iterator
 from typing import Any
 
-from conformance import Account, unique_name
-
 from lab.aws import DEBIAN_13_AMI
+from tests.support.emulator.conformance import Account, unique_name
 
 NAME = "nat-a"
 LAUNCHING = "autoscaling:EC2_INSTANCE_LAUNCHING"

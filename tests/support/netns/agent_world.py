@@ -20,6 +20,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+from lab import ROOT
 from lab.aws import (
     DEBIAN_13_AMI,
     Aws,
@@ -29,7 +30,6 @@ from lab.aws import (
     access,
 )
 
-ROOT = Path(__file__).resolve().parents[2]
 REGION = "eu-west-1"
 PRIMARY = {"a": "10.0.1.11", "b": "10.0.1.12"}
 PRIVATE_IP = "10.0.1.100"

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from agent_world import World
+from tests.support.netns.agent_world import World
 
 SCRIPT = r"""#!/bin/sh
 # attrd_updater --name NAME --update VALUE | --delete; --refresh

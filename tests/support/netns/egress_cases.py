@@ -12,7 +12,7 @@ import socket
 import ssl
 from typing import NamedTuple
 
-from egress_servers import DATABASE, FOREIGN, GOOD, RELAY, RESOLVER, RESPONSE, UNSEEN
+from tests.support.netns.egress_servers import DATABASE, FOREIGN, GOOD, RELAY, RESOLVER, RESPONSE, UNSEEN
 
 ALLOW = ["api.example", "*.files.example", f"{DATABASE}:5432", f"{RESOLVER} udp/53"]
 REACHED, REFUSED = "reached", "refused"

@@ -6,9 +6,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from egress_cases import SECONDS, curl, hello, s_client, send, split
-from egress_odd_servers import CHATTY, MUTUAL, NO_INTERMEDIATE, NTP, POSTGRES, PRIVATE_CA, SMTP
-from egress_servers import FOREIGN, GOOD, UNSEEN
+from tests.support.netns.egress_cases import SECONDS, curl, hello, s_client, send, split
+from tests.support.netns.egress_odd_servers import CHATTY, MUTUAL, NO_INTERMEDIATE, NTP, POSTGRES, PRIVATE_CA, SMTP
+from tests.support.netns.egress_servers import FOREIGN, GOOD, UNSEEN
 
 
 class Client(NamedTuple):

@@ -15,8 +15,17 @@ import threading
 from collections import defaultdict
 from collections.abc import Callable
 
-import egress_servers
-from egress_servers import GOOD, RESOLVER, answer, background, certificate, converse, queried_name, resolve
+from tests.support.netns import egress_servers
+from tests.support.netns.egress_servers import (
+    GOOD,
+    RESOLVER,
+    answer,
+    background,
+    certificate,
+    converse,
+    queried_name,
+    resolve,
+)
 
 SSH, SMTP, CHATTY, POSTGRES, NTP = 22, 587, 2525, 5433, 123
 MUTUAL, PRIVATE_CA, NO_INTERMEDIATE = 9001, 9002, 9003

@@ -18,14 +18,12 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-import data_path
-import egress_cases
-import egress_servers
 import jinja2
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress.plan import plan
 
 from lab import ROOT
 from lab.hosts import image
+from tests.support.netns import data_path, egress_cases, egress_servers
 
 SECONDS = 60.0
 NOBODY = 65534

@@ -21,13 +21,12 @@ from collections.abc import Callable
 from pathlib import Path
 from unittest import mock
 
-from data_path import LINK_LOCAL, SECONDS, SERVICE_MARK
-from nat64_vpc import OWN, SPOKE, STRANGER, Nat64Vpc, ipv6_client
-from small_vpc import GATEWAY, PUBLIC_IPS, small_vpc, wait_for
-from traffic_cases import CLIENT, SERVER, TCP, UDP, Flow, established, exchange, has_fast_path
-
 from evernat.kernel import data_path, netconfig, translator
 from lab.vpc import dns64
+from tests.support.netns.data_path import LINK_LOCAL, SECONDS, SERVICE_MARK
+from tests.support.netns.nat64_vpc import OWN, SPOKE, STRANGER, Nat64Vpc, ipv6_client
+from tests.support.netns.small_vpc import GATEWAY, PUBLIC_IPS, small_vpc, wait_for
+from tests.support.netns.traffic_cases import CLIENT, SERVER, TCP, UDP, Flow, established, exchange, has_fast_path
 
 ICMPV6, IPV6_MTU = socket.IPPROTO_ICMPV6, 24
 UNREACHABLE, TIME_EXCEEDED, ECHO, ECHO_REPLY = 1, 3, 128, 129

@@ -10,10 +10,9 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from data_path import SECONDS
-from small_vpc import ZONES, Vpc, wait_for
-
 from evernat.kernel import translator
+from tests.support.netns.data_path import SECONDS
+from tests.support.netns.small_vpc import ZONES, Vpc, wait_for
 
 IPV6_CIDRS = {zone: f"2001:db8:0:{zone}::/64" for zone in ZONES}
 IPV6_SPOKE_CIDR = "2001:db8:8::/48"

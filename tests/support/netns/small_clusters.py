@@ -9,9 +9,10 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
-from data_path import ENI_ADDRESS, ENI_MAC, write
-from nat64_vpc import IPV6_CIDRS, IPV6_SPOKE_CIDR
-from small_vpc import CLIENT_CIDRS, PUBLIC_IPS, SPOKE_CIDR, ZONES
+
+from tests.support.netns.data_path import ENI_ADDRESS, ENI_MAC, write
+from tests.support.netns.nat64_vpc import IPV6_CIDRS, IPV6_SPOKE_CIDR
+from tests.support.netns.small_vpc import CLIENT_CIDRS, PUBLIC_IPS, SPOKE_CIDR, ZONES
 
 
 def _floating_eni(firewall: str) -> dict[str, Any]:

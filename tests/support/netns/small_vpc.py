@@ -19,11 +19,10 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from data_path import SECONDS, SERVERS, DataPath, run
-
 from evernat.kernel import conntrack_stats, netconfig
 from evernat.resources.eip import mirror
 from lab import netns
+from tests.support.netns.data_path import SECONDS, SERVERS, DataPath, run
 
 SUBNET, GATEWAY = ("10.0.1.0", 24), "10.0.1.1"
 ZONES = "abc"  # also the names of the nodes and of their egress IPs

@@ -17,13 +17,12 @@ import time
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from data_path import SERVERS, SERVICE_MARK
-from small_vpc import PUBLIC_IPS, Vpc, client_address, small_vpc, wait_for
-
 from evernat.kernel import netconfig, netlink
 from evernat.resources.eip import mirror
 from evernat.state import port_failures
 from lab.vpc import icmp
+from tests.support.netns.data_path import SERVERS, SERVICE_MARK
+from tests.support.netns.small_vpc import PUBLIC_IPS, Vpc, client_address, small_vpc, wait_for
 
 TCP, UDP, GRE, ESP = socket.IPPROTO_TCP, socket.IPPROTO_UDP, socket.IPPROTO_GRE, socket.IPPROTO_ESP
 CLIENT, SERVER, NEW_IP = client_address("a"), SERVERS[0], "198.51.100.9"

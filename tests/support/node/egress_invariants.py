@@ -12,8 +12,7 @@ from evernat.egress.decision import FOREIGN_ADDRESS
 from evernat.egress.inspector import QUEUE_SECONDS, Inspector
 from evernat.egress.names import Incomplete
 from evernat.egress.verifier import Verifier
-
-from .samples import SERVER, policy, tcp
+from tests.support.node.egress_samples import SERVER, policy, tcp
 
 POLICY = policy("api.example", "*.files.example")
 

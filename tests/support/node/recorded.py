@@ -5,13 +5,14 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Any
 
 from evernat.health import snapshot
 from evernat.health.snapshot import Snapshot
 from evernat.pacemaker import cluster
 from evernat.watcher import decision
 
-RECORDED = Path(__file__).parent / "pacemaker"
+RECORDED = Path(__file__).parent / "recordings"
 MONITOR, CIB = ((RECORDED / f"{name}.xml").read_text() for name in ("crm_mon", "cib"))
 ZONES_MONITOR, ZONES_CIB = ((RECORDED / f"zones_{name}.xml").read_text() for name in ("crm_mon", "cib"))
 
@@ -50,3 +51,41 @@ def seen_in_zones(here: str = "nat-a", monitor: str = ZONES_MONITOR, cib: str = 
 def _add_verdict(found: Snapshot) -> None:
     found.barred, found.barred_code = (0, decision.ACTIVE) if found.here else (1, decision.ELSEWHERE)
     found.barred_why = decision.REASONS[found.barred_code]
+
+
+NOW = 1_800_000_000.0
+
+
+def changed(here: str = "nat-a", pair: Any = (), a: Any = (), b: Any = (), **own: Any) -> Snapshot:
+    """The survey of a sound pair that nat-a serves, with other facts of the pair, of its hosts, and of this host."""
+    found = seen(here)
+    vars(found).update({"at": NOW, "uptime": 86400.0, **own})
+    vars(found.cluster).update({"since": NOW - 3600, **dict(pair)})
+    vars(found.cluster.hosts["nat-a"]).update(a)
+    vars(found.cluster.hosts["nat-b"]).update(b)
+    return found
+
+
+STATISTICS = """cache internal:
+current active connections:\t           3
+connections created:\t\t          11\tfailed:\t           0
+connections updated:\t\t           0\tfailed:\t           0
+connections destroyed:\t\t           8\tfailed:\t           0
+
+cache external:
+current active connections:\t{flows:12d}
+connections created:\t\t       20481\tfailed:\t           0
+connections updated:\t\t           0\tfailed:\t           0
+connections destroyed:\t\t           0\tfailed:\t           0
+
+traffic processed:
+                   0 Bytes                         0 Pckts
+
+UDP traffic (active device=ens5):
+                1272 Bytes sent                 1264 Bytes recv
+                  80 Pckts sent {received:20d} Pckts recv
+                   0 Error send                    0 Error recv
+
+message tracking:
+                   0 Malformed msgs                    0 Lost msgs
+"""

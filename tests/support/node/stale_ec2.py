@@ -7,9 +7,8 @@ from __future__ import annotations
 from typing import Any
 from xml.etree import ElementTree
 
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
-
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
+from tests.support.virtual_time import VirtualClock
 
 EIP, TABLE = "eipalloc-0123456789abcdef0", "rtb-0aaaaaaaaaaaaaaaa"
 A, B = "i-0aaaaaaaaaaaaaaaa", "i-0bbbbbbbbbbbbbbbb"

@@ -10,7 +10,8 @@ from unittest import mock
 
 from ansible.playbook.task import Task
 from ansible.template import Templar
-from ansible_collections.evernat.aws.tests.unit.plugins.action.role_variables import LOADER
+
+from tests.support.plugins.role_variables import LOADER
 
 
 def said(stdout: str = "", rc: int = 0, stderr: str = "") -> dict[str, Any]:

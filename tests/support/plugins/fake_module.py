@@ -11,7 +11,8 @@ from unittest import mock
 import pytest
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.evernat.aws.plugins.module_utils._aws import client
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+
+from tests.support.virtual_time import VirtualClock
 
 
 class Module:

@@ -4,7 +4,12 @@
 
 from __future__ import annotations
 
+import copy
+from collections.abc import Callable
 from typing import Any
+
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 
 ACCOUNT, OTHER = "123456789012", "210987654321"
 WANTED: dict[str, Any] = {
@@ -178,3 +183,51 @@ PLACE: dict[str, Any] = {
     "exclusions": [],
     "encryption_controls": [],
 }
+
+
+Change = Callable[[dict[str, Any], dict[str, Any]], Any]
+
+
+def look(change: Change = lambda wanted, found: None, **more: Any) -> Pair:
+    wanted, found = copy.deepcopy(WANTED), copy.deepcopy(FOUND)
+    change(wanted, found)
+    return build_pair(wanted, found, **more)
+
+
+def in_two_zones(wanted: dict[str, Any], found: dict[str, Any]) -> None:
+    """Each host has clients and an interface of its own; nat-a serves both."""
+    wanted["hosts"] = [
+        {"name": name, "subnet_id": f"subnet-{name}", "route_table_ids": [f"rtb-{name}"]} for name in "ab"
+    ]
+    wanted.update(route_table_ids=[], client_cidrs=[], eni_ip="")
+    serving = [{"PublicIp": f"198.51.100.{n}", "AllocationId": f"eipalloc-{n}"} for n in (1, 2)]
+    found["interfaces"] = [
+        interface(
+            "nat-a", "subnet-a", "i-a",
+            {"PrivateIpAddress": "10.0.1.5", "Association": serving[0]},
+            {"PrivateIpAddress": "10.0.1.6", "Association": serving[1]},
+        ),
+        interface("nat-b", "subnet-b", "i-b", {"PrivateIpAddress": "10.0.3.5"}, {"PrivateIpAddress": "10.0.3.6"}),
+    ]  # fmt: skip
+    found["interfaces"][0]["PrivateIpAddresses"].reverse()  # EC2 promises no order
+    found["addresses"] = [address("nat-a", "198.51.100.1"), address("nat-b", "198.51.100.2")]
+    cidrs = {"a": "10.0.1.0/24", "b": "10.0.3.0/24", "of-a": "10.0.2.0/24", "of-b": "10.0.4.0/24"}
+    found["subnets"] = [subnet(name, cidr) for name, cidr in cidrs.items()]
+    found["tables"] = [
+        table("public", {"GatewayId": "igw-1"}, "subnet-a", "subnet-b"),
+        *(table(name, {"NetworkInterfaceId": "eni-nat-a"}, f"subnet-of-{name}") for name in "ab"),
+    ]
+    ranges = [{"CidrIp": "10.0.2.0/24"}, {"CidrIp": "10.0.4.0/24"}]
+    found["groups"][0]["IpPermissions"] = [{"IpProtocol": "-1", "IpRanges": ranges}]
+
+
+def in_a_ring(wanted: dict[str, Any], found: dict[str, Any]) -> None:
+    """Three hosts, each with clients. Each stands in for the one before it, and the first for the last."""
+    in_two_zones(wanted, found)
+    wanted["hosts"].append({"name": "c", "subnet_id": "subnet-c", "route_table_ids": ["rtb-c"]})
+    found["instances"].append(instance("c", 12))
+    more = interface("nat-c", "subnet-c", "i-c", {"PrivateIpAddress": "10.0.5.5"}, {"PrivateIpAddress": "10.0.5.6"})
+    found["interfaces"].append(more)
+    found["addresses"].append(address("nat-c", "198.51.100.3"))
+    found["subnets"] += [subnet("c", "10.0.5.0/24"), subnet("of-c", "10.0.6.0/24")]
+    found["tables"].append(table("c", {"NetworkInterfaceId": "eni-nat-c"}, "subnet-of-c"))

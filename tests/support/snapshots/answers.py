@@ -4,15 +4,11 @@
 
 from __future__ import annotations
 
-import sys
-from pathlib import Path
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Step
 
-sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "plugin_utils"))
-
-from sample_pair import ACCOUNT, FOUND
+from tests.support.plugins.sample_pair import ACCOUNT, FOUND
 
 OPEN = {"IpPermissionsEgress": [{"IpProtocol": "-1", "IpRanges": [{"CidrIp": "0.0.0.0/0"}]}]}  # the default rule
 # Responses for an existing cluster.

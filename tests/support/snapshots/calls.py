@@ -14,13 +14,11 @@ import itertools
 import json
 import math
 import re
-import sys
 import time
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
@@ -32,15 +30,12 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws import client, ex
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError, MonotonicClock
 from ansible_collections.evernat.aws.plugins.plugin_utils import _regions
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import replacement
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 from botocore.config import Config
-from flows import as_yaml
 
 from lab.aws import Aws, access
-
-sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "action"))
-
-from role_variables import LOADER, inside
+from tests.support.plugins.role_variables import LOADER, inside
+from tests.support.snapshots.flows import as_yaml
+from tests.support.virtual_time import VirtualClock
 
 ACTIONS = "ansible_collections.evernat.aws.plugins.action"
 CONTROLLER = "192.0.2.50"  # the control node's public address

@@ -6,17 +6,9 @@ from __future__ import annotations
 
 import contextlib
 import io
-import sys
 import time
 from collections.abc import Iterator
 from unittest import mock
-
-# It makes the agents' library known.
-from ansible_collections.evernat.aws.tests.unit.agent import conftest
-
-sys.path.append(conftest.__file__.rpartition("/")[0])
-
-from recorded import seen, seen_in_zones
 
 from evernat import __version__
 from evernat.cli import move, status
@@ -29,6 +21,7 @@ from evernat.resources.eip.agent import AGENT as EIP
 from evernat.resources.eni.agent import AGENT as ENI
 from evernat.watcher.agent import AGENT as WATCH
 from evernat.watcher.decision import REASONS, RELEASED
+from tests.support.node.recorded import seen, seen_in_zones
 
 NOW = 1797730000.0
 PHASES = {"describe": 0.1, "detach": 2.5, "attach": 2.0, "link": 0.5, "configure": 0.04}

@@ -6,11 +6,12 @@ from __future__ import annotations
 
 import difflib
 import os
-from pathlib import Path
 
 import pytest
 
-HERE = Path(__file__).parent
+from lab import ROOT
+
+HERE = ROOT / "tests/snapshots"
 
 
 def compare(name: str, text: str) -> None:
@@ -21,7 +22,7 @@ def compare(name: str, text: str) -> None:
     expected = file.read_text() if file.exists() else ""
     diff = "\n".join(difflib.unified_diff(expected.splitlines(), text.splitlines(), file.name, "actual", lineterm=""))
     if diff:
-        pytest.fail(f"{file.name} differs. If the change is intended, run tests/expected/write.\n{diff}", pytrace=False)
+        pytest.fail(f"{file.name} differs. If that is intended, run tests/snapshots/write.\n{diff}", pytrace=False)
 
 
 def files(pattern: str) -> set[str]:

@@ -18,9 +18,7 @@ import difflib
 import functools
 import json
 import re
-import sys
 from collections.abc import Iterator, Mapping
-from pathlib import Path
 from typing import Any
 
 import yaml
@@ -29,12 +27,12 @@ from ansible.plugins.loader import init_plugin_loader
 from ansible.template import Templar, trust_as_template
 
 init_plugin_loader()  # must precede any import of the collection
-sys.path.insert(0, str(Path(__file__).parents[1] / "unit" / "plugins" / "action"))
 
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import existing  # noqa: E402
-from inventories import PAIR, ROOT  # noqa: E402
-from role_variables import LOADER, inside, loaded, module  # noqa: E402
-from world import FACTS  # noqa: E402
+
+from tests.support.plugins.role_variables import LOADER, inside, loaded, module  # noqa: E402
+from tests.support.snapshots.inventories import PAIR, ROOT  # noqa: E402
+from tests.support.snapshots.world import FACTS  # noqa: E402
 
 Raw = Mapping[str, Any]
 CONDITIONS = ("when", "until", "failed_when", "changed_when", "that")
@@ -173,7 +171,7 @@ def host_state_lines(arguments: Raw, variables: Raw) -> list[str]:
 
 
 def main() -> None:
-    for heading, case in yaml.safe_load(Path(__file__).with_name("what-if-roles.yml").read_text()).items():
+    for heading, case in yaml.safe_load((ROOT / "tests/snapshots/what-if-roles.yml").read_text()).items():
         print(f"== {heading}", *case_lines(case), sep="\n", end="\n\n")
 
 

@@ -20,9 +20,10 @@ from typing import Any
 
 import yaml
 
+from lab import ROOT
 from lab.hosts.wait import wait_until
+from tests.support.import_paths import amazon_aws
 
-ROOT = Path(__file__).resolve().parents[2]
 SECONDS = 1500.0  # for a minute of CPU time: on a busy machine, the suites without hosts get a small share
 # Arguments that host-*.txt covers, and parts of a trial's report that are tested elsewhere or contain the date.
 LEFT_OUT = {
@@ -58,7 +59,7 @@ def playing(work: Path, names: Iterable[str]) -> Iterator[Callable[[str], list[A
 
     Yield a function that returns a scene's notes, followed by its errors and exit code.
     """
-    command = _command("player.py", str(work), *names)
+    command = _command("player", str(work), *names)
     # The working directory appears in the output, so it must be the same on every machine. Nothing is written there.
     player = subprocess.Popen(command, cwd="/usr", env=_environment(work), start_new_session=True)
 
@@ -82,7 +83,7 @@ def printed_by(program: str, work: Path) -> str:
 
 
 def _command(program: str, *arguments: str) -> list[str]:
-    return [sys.executable, str(Path(__file__).with_name(program)), *arguments]
+    return [sys.executable, "-m", f"{__package__}.{program}", *arguments]
 
 
 def _environment(work: Path) -> dict[str, str]:
@@ -90,12 +91,12 @@ def _environment(work: Path) -> dict[str, str]:
     collections = work / "ansible_collections"
     (collections / "evernat").mkdir(parents=True)
     (collections / "evernat" / "aws").symlink_to(ROOT)
-    (collections / "amazon").symlink_to(Path(sys.prefix) / "collections" / "ansible_collections" / "amazon")
+    (collections / "amazon").symlink_to(amazon_aws().parent)
     for name, text in HOME.items():
         (work / name).parent.mkdir(exist_ok=True)
         (work / name).write_text(text)
     (work / "bin" / "ssh").chmod(0o755)
-    places = (work, ROOT / "tests/unit/plugins/plugin_utils")
+    places = (work, ROOT)
     return {
         "PATH": f"{work}/bin{os.pathsep}{os.environ['PATH']}",
         "HOME": str(work),

@@ -5,10 +5,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from pathlib import Path
 from typing import Any
 
-ROOT = Path(__file__).resolve().parents[2]
+from lab import ROOT
+
 # Files that are copied unchanged from the repository.
 COPIED = {path.read_text(): f"(as {path.relative_to(ROOT)})" for path in (ROOT / "roles").glob("router/files/*")}
 

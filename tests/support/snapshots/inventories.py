@@ -4,12 +4,11 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import existing
 
-ROOT = Path(__file__).resolve().parents[2]
+from lab import ROOT
+
 HOSTS = ["nat-a", "nat-b"]
 PAIR = {
     "provision_name": "nat",

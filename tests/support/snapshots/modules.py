@@ -20,10 +20,11 @@ from unittest import mock
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible_collections.evernat.aws.plugins.module_utils._aws import client
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Step
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import ENI, FakeBoto
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
-from answers import Answers
-from flows import as_yaml
+
+from tests.support.plugins.fake_boto import ENI, FakeBoto
+from tests.support.snapshots.answers import Answers
+from tests.support.snapshots.flows import as_yaml
+from tests.support.virtual_time import VirtualClock
 
 MODULES = "ansible_collections.evernat.aws.plugins.modules"
 SERVED, UNSERVED = (json.dumps({"served": served, "troubles": []}) for served in (True, False))

@@ -12,10 +12,9 @@ import json
 from collections.abc import Callable
 from typing import Any
 
-from calls import Account
-
 from lab.account import FLOATING_ADDRESS, make_account, make_subnet
 from lab.hosts.wait import wait_until
+from tests.support.snapshots.calls import Account
 
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGqq1Wv5lZ1mQ8a9m0w0X0m3o8bJ0Zr0n3mV8p2w6c1T user"
 OF_SITE = {"egress_url": "https://checkip.example.com", "public_key": KEY}

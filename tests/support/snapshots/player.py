@@ -32,8 +32,8 @@ from ansible.template import trust_as_template
 
 init_plugin_loader()  # must precede any import of the collection
 
-from scenes import SCENES  # noqa: E402
-from world import Scene  # noqa: E402
+from tests.support.snapshots.scenes import SCENES  # noqa: E402
+from tests.support.snapshots.world import Scene  # noqa: E402
 
 # These actions really run. All others get a response from the scene.
 ON_CONTROLLER = ("add_host", "assert", "debug", "fail", "group_by", "set_fact", "role_settings", "nat_pair_parts")

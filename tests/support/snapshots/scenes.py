@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from inventories import (
+from tests.support.snapshots.inventories import (
     ALTERNATIVE,
     APPLIED,
     APPLIED_IN_ZONES,
@@ -32,7 +32,7 @@ from inventories import (
     WITHOUT_CLIENTS,
     ZONES,
 )
-from world import (
+from tests.support.snapshots.world import (
     AT_WORK,
     DEBIANS_OWN,
     NO_CLUSTER,

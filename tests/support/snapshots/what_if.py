@@ -34,11 +34,11 @@ from ansible_collections.evernat.aws.plugins.action.role_settings import ActionM
 from ansible_collections.evernat.aws.plugins.module_utils._aws import client
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import instances_in, name_of, tag_list, tags_of
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
-from calls import ACTIONS, CHOSEN, READS, Account, in_one_line
-from pairs import OF_SITE, REVISION
 
 from lab.aws import Aws
+from tests.support.snapshots.calls import ACTIONS, CHOSEN, READS, Account, in_one_line
+from tests.support.snapshots.pairs import OF_SITE, REVISION
+from tests.support.virtual_time import VirtualClock
 
 Raw = Mapping[str, Any]
 RUNS: dict[str, tuple[str, Raw]] = {

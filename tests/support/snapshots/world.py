@@ -17,8 +17,10 @@ from typing import Any
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import walk
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
-from answers import MADE, Answers
-from inventories import (
+
+from tests.support.plugins.sample_pair import PLACE
+from tests.support.snapshots.answers import MADE, Answers
+from tests.support.snapshots.inventories import (
     DESCRIBED,
     HOSTS,
     OF_ZONES,
@@ -27,7 +29,6 @@ from inventories import (
     VERIFIED,
     ZONES,
 )
-from sample_pair import PLACE
 
 FACTS = {
     "ansible_distribution": "Debian",

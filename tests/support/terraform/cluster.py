@@ -9,16 +9,15 @@ import shutil
 import time
 from contextlib import ExitStack, contextmanager
 
-from pair_under_test import PairUnderTest
-from signed_repository import signed_repository
-from tofu import MODULE_DIRECTORIES, copy_module, tofu
-
 from lab import released
 from lab.cluster import wait_for
 from lab.hosts import image
 from lab.lab import OUT, Lab, LabError, LabSettings
 from lab.services import Services
 from lab.vpc.traffic import Traffic, TrafficSettings
+from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.terraform.signed_repository import signed_repository
+from tests.support.terraform.tofu import MODULE_DIRECTORIES, copy_module, tofu
 
 RELEASED = "3a49e224"  # the first release with the module
 RELEASED_WITH_ZONES = "4feba8cc"  # a release with the inputs `zones` and `failover`

@@ -13,11 +13,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from tofu import MODULE_DIRECTORIES, Tofu, tofu
-
 from lab import ROOT, released
 from lab.aws import Aws, AwsSettings, InterfaceRecord
 from lab.aws.access import client
+from tests.support.terraform.tofu import MODULE_DIRECTORIES, Tofu, tofu
 
 RELEASED_MODULE = "3a49e224"
 VPC_CIDR, SECONDARY_CIDR = "10.0.0.0/16", "100.64.0.0/16"

@@ -21,7 +21,6 @@ from typing import Any
 from unittest.mock import Mock
 from xml.etree import ElementTree
 
-import apply  # noqa: F401  # it puts the agents' library on the path
 import pytest
 from bucket import Answer
 from rollout import clients, cloud, launch, loop, model, node, route_repair, steps, vpc_cache, waits

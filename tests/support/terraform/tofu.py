@@ -180,7 +180,7 @@ def copy_module(folder: Path) -> None:
 def copy_example(folder: Path, name: str) -> Path:
     """Copy an example, with a local substitute for the VPC module. Return its directory."""
     copy_module(folder)
-    shutil.copytree(ROOT / "tests/terraform/vpc", folder / "vpc")
+    shutil.copytree(ROOT / "tests/support/terraform/vpc", folder / "vpc")
     example = folder / "terraform/examples" / name
     main = example / "main.tf"
     text, count = re.subn(r'"terraform-aws-modules/vpc/aws"\n +version += .*', '"../../../vpc"', main.read_text())

@@ -6,15 +6,15 @@ from __future__ import annotations
 
 import importlib
 import os
-import runpy
 import sys
 from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import LIBRARY
 
 from evernat.main import main
+from tests.support.node.fixtures import LIBRARY
+from tests.support.scripts import load_script
 
 MORE = ["more"]
 COMMANDS = ("cloudwatch", "egress", "events", "move", "top", "trace", "updates")
@@ -74,7 +74,7 @@ def test_what_is_printed_into_a_file_is_there_as_it_ends(
         patch.setattr(sys, "argv", ["evernat", "status"])
         patch.setattr("evernat.cli.status.main", lambda arguments: out.write("told") and 7)
         patch.setattr(os, "_exit", lambda code: ends.append((code, file.read_text())))
-        runpy.run_path(str(LIBRARY / "__main__.py"), run_name="__main__")
+        load_script(LIBRARY / "__main__.py", "__main__")
     assert ends == [(7, "told")]
 
 

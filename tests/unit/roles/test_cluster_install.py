@@ -11,7 +11,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import LIBRARY
+from tests.support.node.fixtures import LIBRARY
 
 PROGRAM = LIBRARY.parent / "roles/cluster/files/install.py"
 

@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import json
-import runpy
 import subprocess
 import time
 from types import SimpleNamespace
@@ -13,10 +12,12 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import LIBRARY
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
-PROGRAM = runpy.run_path(str(LIBRARY.parent / "roles/cluster/files/planned_move.py"))
+from tests.support.node.fixtures import LIBRARY
+from tests.support.scripts import load_script
+from tests.support.virtual_time import VirtualClock
+
+PROGRAM = load_script(LIBRARY.parent / "roles/cluster/files/planned_move.py")
 FAILED = None  # as a holder: nobody serves, because a start has failed
 
 

@@ -1,10 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test which conntrack entries roles/router/files/connections.py changes. tests/agent runs it on a kernel."""
+"""Test which conntrack entries roles/router/files/connections.py changes. tests/netns runs it on a kernel."""
 
 from __future__ import annotations
 
-import runpy
 import socket
 from pathlib import Path
 from types import SimpleNamespace
@@ -12,8 +11,10 @@ from typing import Any
 
 import pytest
 
+from tests.support.scripts import load_script
+
 ROLE = Path(__file__).parents[3] / "roles/router"
-PROGRAM = runpy.run_path(str(ROLE / "files/connections.py"))
+PROGRAM = load_script(ROLE / "files/connections.py")
 NODE, CLIENT, SHARED, STRANGER, SERVER = "10.0.1.11", "10.0.2.5", "10.8.0.5", "172.17.0.2", "192.0.2.10"
 OWN, OTHER, FORMER = "198.51.100.1", "198.51.100.2", "198.51.100.9"
 GRE, PING = {"protocol": socket.IPPROTO_GRE}, {"protocol": socket.IPPROTO_ICMP}

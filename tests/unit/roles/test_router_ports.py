@@ -4,13 +4,14 @@
 
 from __future__ import annotations
 
-import runpy
 import socket
 import struct
 from pathlib import Path
 from unittest.mock import MagicMock, Mock
 
 import pytest
+
+from tests.support.scripts import load_script
 
 PROGRAM = Path(__file__).parents[3] / "roles/router/files/ports.py"
 
@@ -30,11 +31,11 @@ PROGRAM = Path(__file__).parents[3] / "roles/router/files/ports.py"
 def test_closed_connections_are_forgotten_sooner_while_there_are_many(
     tracked: int, now: int, usual: int, expected: int
 ) -> None:
-    assert runpy.run_path(str(PROGRAM))["seconds_for"](tracked, now, usual) == expected
+    assert load_script(PROGRAM)["seconds_for"](tracked, now, usual) == expected
 
 
 def test_the_hosts_own_time_comes_back_after_a_burst(tmp_path: Path) -> None:
-    main, counts, seen = runpy.run_path(str(PROGRAM))["main"], [20_000, 10_000, 100], []
+    main, counts, seen = load_script(PROGRAM)["main"], [20_000, 10_000, 100], []
     closed, tracked, sweep = tmp_path / "nf_conntrack_tcp_timeout_time_wait", tmp_path / "nf_conntrack_count", Mock()
     closed.write_text("90")
     tracked.write_text("100")
@@ -50,7 +51,7 @@ def test_the_hosts_own_time_comes_back_after_a_burst(tmp_path: Path) -> None:
 
 
 def test_after_a_restart_in_a_burst_it_sweeps_with_a_hundredth_of_a_core(tmp_path: Path) -> None:
-    main, sweep = runpy.run_path(str(PROGRAM))["main"], Mock()
+    main, sweep = load_script(PROGRAM)["main"], Mock()
     (tmp_path / "nf_conntrack_tcp_timeout_time_wait").write_text("55\n")
     (tmp_path / "nf_conntrack_count").write_text("20000\n")
     clock = Mock(**{"process_time.side_effect": [1.0, 1.5, 2.0, 2.01], "sleep.side_effect": [None, InterruptedError]})
@@ -62,7 +63,7 @@ def test_after_a_restart_in_a_burst_it_sweeps_with_a_hundredth_of_a_core(tmp_pat
 
 @pytest.mark.parametrize("last", [2, 3], ids=["NLMSG_ERROR", "NLMSG_DONE"])
 def test_a_sweep_has_the_kernel_tell_its_table_to_the_end(monkeypatch: pytest.MonkeyPatch, last: int) -> None:
-    sweep, opened, kinds = runpy.run_path(str(PROGRAM))["sweep"], MagicMock(), [0x100, 0x100, last]
+    sweep, opened, kinds = load_script(PROGRAM)["sweep"], MagicMock(), [0x100, 0x100, last]
     kernel = opened.return_value.__enter__.return_value
     kernel.recv_into.side_effect = lambda room: struct.pack_into("=IH", room, 0, 20, kinds.pop(0))
     monkeypatch.setattr(socket, "socket", opened)

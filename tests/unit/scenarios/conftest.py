@@ -1,15 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Give the scenarios the import paths and fixtures of tests/unit/agent, including those that protect this machine."""
+"""Fixtures for the scenarios, which run several parts of the node library together."""
 
 from __future__ import annotations
 
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import (
-    _keep_off_this_machine,
-    _keep_signals,
-    environ,
-    log,
-    settings,
-)
+from tests.support.node.fixtures import environ, keep_off_this_machine, keep_signals, log, settings
 
-__all__ = ["_keep_off_this_machine", "_keep_signals", "environ", "log", "settings"]
+__all__ = ["environ", "keep_off_this_machine", "keep_signals", "log", "settings"]

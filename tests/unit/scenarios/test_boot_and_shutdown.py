@@ -12,9 +12,6 @@ from unittest.mock import Mock
 from xml.etree import ElementTree
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.ec2_model import ATTACH, ENI, Model
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from _evernat_core.api import ApiError
 from _evernat_core.eni_move import MoveError
@@ -25,8 +22,12 @@ from evernat.lifecycle import attach, autoscaling, spot
 from evernat.pacemaker import saved_cib
 from evernat.util.deadline import Deadline
 from evernat.util.log import Log
+from tests.support.node.fixtures import Recorder
+from tests.support.node.recorded import RECORDED
+from tests.support.plugins.ec2_model import ATTACH, ENI, Model
+from tests.support.virtual_time import VirtualClock
 
-PACEMAKER = Path(__file__).parents[1] / "agent" / "pacemaker"
+PACEMAKER = RECORDED
 HOSTS = json.dumps([{"name": "nat-a", "address": "10.0.1.4"}, {"name": "nat-b", "address": "10.0.2.4"}])
 OWN = "i-new"
 

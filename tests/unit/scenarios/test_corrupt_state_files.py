@@ -12,13 +12,13 @@ from typing import Any
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from malformed import broken, outcome
 
 from evernat.kernel import data_path
 from evernat.replication import markers
 from evernat.state import api_errors, failed_starts, findings, moves, throttling
 from evernat.util import lock
 from evernat.watcher import heartbeat
+from tests.support.node.malformed import broken, outcome
 
 
 def lately() -> object:

@@ -11,12 +11,6 @@ from typing import Any
 
 import pytest
 
-# Where ansible-test runs this, conftest.py makes the agents' library known.
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  # isort: skip
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock  # isort: skip
-
-from stale_ec2 import EIP, PLACES, TABLE, A, B, StaleEc2
-
 from _evernat_core import api
 from _evernat_core.api import ApiError
 from _evernat_core.drift import Expected
@@ -32,6 +26,11 @@ from evernat.watcher.checks.drift_scan import DriftScanner, Outcome
 from evernat.watcher.modes import eip
 from evernat.watcher.partition import eip_witness
 from evernat.watcher.partition.eip_witness import UNMARKED_SECONDS, Witness
+
+# Where ansible-test runs this, conftest.py makes the agents' library known.
+from tests.support.node.fixtures import Recorder
+from tests.support.node.stale_ec2 import EIP, PLACES, TABLE, A, B, StaleEc2
+from tests.support.virtual_time import VirtualClock
 
 AGES = pytest.mark.parametrize("age", [0.0, 2.0, 5.0])
 

@@ -7,7 +7,6 @@ from __future__ import annotations
 import dataclasses
 import json
 
-import apply  # noqa: F401  it puts the agents' library on the path
 import pytest
 import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import cidrs as site_cidrs

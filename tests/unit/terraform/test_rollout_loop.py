@@ -9,12 +9,11 @@ import re
 from collections.abc import Callable
 
 import pytest
-from simulated_rollout import HOOK_SECONDS, World
 
 from evernat.state import cutover
 from lab import ROOT
+from tests.support.terraform.simulated_rollout import HOOK_SECONDS, World
 
-RELEASE_SUITE = pytest.mark.root  # selects the suite terraform-hosts, for sweeps that are too slow for CI
 Scenario = Callable[[World], None]
 Prepare = Callable[[Scenario], World]
 
@@ -283,7 +282,7 @@ def test_a_cutover_includes_the_nat64_routes(prepare: Prepare) -> None:
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS)
-@RELEASE_SUITE
+@pytest.mark.slow
 def test_one_error_changes_no_result(prepare: Prepare, scenario: Scenario) -> None:
     expected = prepare(scenario)
     expected.run()
@@ -314,7 +313,7 @@ def test_a_lasting_error_is_named_and_the_next_apply_succeeds(prepare: Prepare, 
             assert result(world) == result(expected), failing
 
 
-@RELEASE_SUITE
+@pytest.mark.slow
 def test_no_lasting_error_ends_an_instance_that_has_become_active(prepare: Prepare) -> None:
     expected = prepare(creation)
     expected.run()

@@ -7,7 +7,6 @@ from __future__ import annotations
 from pathlib import Path
 from unittest.mock import Mock
 
-import apply  # noqa: F401  # it puts the agents' library on the path
 import pytest
 from rollout import steps
 from rollout.commands import CommandError

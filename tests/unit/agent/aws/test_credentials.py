@@ -15,8 +15,7 @@ from evernat.aws import credentials, session
 from evernat.aws.http_client import HttpClient, Response
 from evernat.aws.signature import Credentials
 from evernat.state import identity
-
-from .test_ec2 import error_xml
+from tests.support.node.ec2_responses import error_xml
 
 NEW = Credentials("NEW", "secret", "token")
 DOWN = ApiError("Timeout", "no answer from the instance metadata service")

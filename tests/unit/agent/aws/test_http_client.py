@@ -15,11 +15,11 @@ from unittest.mock import Mock
 
 import pytest
 from hypothesis import given
-from malformed import broken, outcome
 
 from _evernat_core.api import ApiError
 from evernat.aws import http_client, resolver
 from evernat.aws.http_client import HttpClient, Response
+from tests.support.node.malformed import broken, outcome
 
 PLAIN = b"HTTP/1.1 200 OK\r\nDate: Mon, 23 Nov 2026 01:00:00 GMT\r\nContent-Length: 4\r\n\r\n<a/>"
 CHUNKED = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\n<a/>\n\r\n0\r\n\r\n"

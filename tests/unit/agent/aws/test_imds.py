@@ -9,11 +9,11 @@ import json
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from malformed import broken, outcome
 
 from _evernat_core.api import ApiError
 from evernat.aws.http_client import Response
 from evernat.aws.imds import Metadata
+from tests.support.node.malformed import broken, outcome
 
 KEYS = {"AccessKeyId": "ASIA1", "SecretAccessKey": "CANARY/key", "Token": "CANARY//token="}
 ROLE = "/latest/meta-data/iam/security-credentials/"

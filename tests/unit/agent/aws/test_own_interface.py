@@ -7,12 +7,12 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from standby_vpc import ENI, MAC, OWN_IP, PEER_IP, StandbyVpc
 
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from evernat.aws.own_interface import why_unfit
 from evernat.health import reports
 from evernat.kernel.data_path import DataPath
+from tests.support.node.standby_vpc import ENI, MAC, OWN_IP, PEER_IP, StandbyVpc
 
 CLOSED_GROUP = {"groupSet": [{"groupId": "sg-closed"}]}
 PATH_FAULTS = [

@@ -8,7 +8,6 @@ import re
 
 from hypothesis import given, settings
 from hypothesis import strategies as st
-from malformed import broken, outcome
 
 from _evernat_core.api import ApiError
 from _evernat_core.eni_plan import Interface
@@ -16,8 +15,8 @@ from evernat.aws import responses
 from evernat.aws.http_client import Response
 from evernat.resources.eip.association import Association
 from evernat.resources.eip.client import Client
-
-from .test_ec2 import DESCRIBED, client_of, error_xml
+from tests.support.node.ec2_responses import DESCRIBED, client_of, error_xml
+from tests.support.node.malformed import broken, outcome
 
 NOT_XML = b"<html><body><h1>503 Service Unavailable</h1>No server is available.</body></html>"
 ADDRESS = b"""<DescribeAddressesResponse><addressesSet><item><publicIp>198.51.100.7</publicIp>

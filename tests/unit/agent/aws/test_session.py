@@ -10,8 +10,7 @@ import pytest
 
 from evernat.aws import ec2, session
 from evernat.aws.http_client import HttpClient, Response
-
-from .test_ec2 import KEYS
+from tests.support.node.ec2_responses import KEYS
 
 
 @pytest.mark.parametrize("is_urgent", [False, True])

@@ -19,8 +19,7 @@ from evernat.cli.cloudwatch import ACTIVE_CONNECTIONS_METRIC, TrafficMeter, rows
 from evernat.kernel import conntrack_stats, procfs
 from evernat.kernel.data_path import DataPath
 from evernat.state import throttling
-
-from .test_top import CLIENT, NETWORKS, OTHER, attribute, message, table
+from tests.support.node.conntrack_messages import CLIENT, NETWORKS, OTHER, attribute, message, table
 
 UP, DOWN, PACKETS = "BytesInFromSource", "BytesOutToSource", "PacketsInFromSource"
 

@@ -16,7 +16,6 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from recorded import CIB, MONITOR, seen, seen_in_zones
 
 from evernat.cli import move
 from evernat.cli.move import Refused
@@ -25,6 +24,7 @@ from evernat.health.snapshot import Snapshot
 from evernat.pacemaker import cluster, commands
 from evernat.state import moves
 from evernat.util.deadline import Deadline
+from tests.support.node.recorded import CIB, MONITOR, seen, seen_in_zones
 
 BANNED = '<ban id="cli-ban-eni-on-nat-b" resource="eni" node="nat-b" weight="-1000000" promoted-only="false"/>'
 

@@ -7,10 +7,10 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from recorded import seen, seen_in_zones
 
 from evernat.cli import move
 from evernat.replication import conntrackd
+from tests.support.node.recorded import seen, seen_in_zones
 
 SEND, FETCH = "-B", "-n"  # conntrackd(8): bulk send to the other replica; request resynchronization
 

@@ -12,7 +12,6 @@ from unittest.mock import Mock
 from xml.etree import ElementTree
 
 import pytest
-from recorded import CIB, MONITOR, seen
 
 from _evernat_core import drift
 from evernat.cli import collect, status
@@ -21,6 +20,7 @@ from evernat.health.snapshot import Snapshot
 from evernat.pacemaker import cluster, daemons
 from evernat.replication import conntrackd
 from evernat.state import api_errors, moves
+from tests.support.node.recorded import CIB, MONITOR, seen
 
 NOW = 1797550000.0
 STANDBY_ONLINE = 'name="nat-b" id="2" online="true"'

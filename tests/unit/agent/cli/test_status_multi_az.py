@@ -8,7 +8,6 @@ import json
 import re
 
 import pytest
-from recorded import CIB, ZONES_CIB, ZONES_MONITOR, seen, seen_in_zones
 
 from evernat.cli import status
 from evernat.events import delivery
@@ -16,6 +15,7 @@ from evernat.health import metrics, snapshot, troubles
 from evernat.health.snapshot import Snapshot, parse_saved_cib
 from evernat.pacemaker import cluster, commands
 from evernat.replication import conntrackd
+from tests.support.node.recorded import CIB, ZONES_CIB, ZONES_MONITOR, seen, seen_in_zones
 
 NOW = 1797720400.0
 OF_NAT_B = "02:00:00:aa:f9:38"

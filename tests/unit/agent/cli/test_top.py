@@ -19,35 +19,9 @@ from evernat.egress import files
 from evernat.kernel import conntrack
 from evernat.kernel.data_path import DataPath
 from evernat.kernel.netlink import NLMSG_DONE
+from tests.support.node.conntrack_messages import CLIENT, NETWORKS, OTHER, SERVER, message, table
 
 Carried = "tuple[int, int, int, int] | None"
-CLIENT, OTHER, SERVER = "10.0.2.5", "10.0.3.9", "192.0.2.10"
-NETWORKS = [(0x0A000200, 0x0A0002FF, "nat-a"), (0x0A000300, 0x0A0003FF, "nat-b")]
-
-
-def attribute(kind: int, value: bytes) -> bytes:
-    return struct.pack("=HH", 4 + len(value), kind) + value + bytes(-len(value) % 4)
-
-
-def message(
-    client: str, port: int, carried: Any, number: int = 1, kind: int = conntrack.NEW, number_first: bool = False
-) -> bytes:
-    """As Linux 6 packs it; other releases have the counters before the number."""
-    addresses = attribute(1, socket.inet_aton(client)) + attribute(2, socket.inet_aton(SERVER))
-    ports = attribute(1, b"\x11") + attribute(2, struct.pack(">H", port)) + attribute(3, struct.pack(">H", 443))
-    pair = attribute(0x8001, addresses) + attribute(0x8002, ports)
-    body = bytes(4) + attribute(0x8001, pair) + attribute(0x8002, pair) + attribute(3, bytes(4))
-    counters = b"".join(
-        attribute(0x8000 | way, attribute(1, struct.pack(">Q", packets)) + attribute(2, struct.pack(">Q", amount)))
-        for way, packets, amount in ((9, *carried[:2]), (10, *carried[2:]))
-    ) if carried else b""  # fmt: skip
-    which = attribute(12, struct.pack(">I", number))
-    body += which + counters if number_first else counters + which
-    return struct.pack("=IHHII", 16 + len(body), kind, 0, 1, 0) + body
-
-
-def table(*rows: tuple[Any, ...]) -> list[Any]:
-    return list(conntrack.read(b"".join(message(*row) for row in rows)))
 
 
 def traffic(before: list[Any]) -> top.Traffic:

@@ -11,11 +11,11 @@ from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
-from recorded import seen, seen_in_zones
 
 from evernat.cli import updates
 from evernat.health import catalog, needs_restart, snapshot, troubles
 from evernat.watcher.decision import ELSEWHERE
+from tests.support.node.recorded import seen, seen_in_zones
 
 SIMULATED = """Reading package lists...
 Inst libc6 [2.41-12] (2.41-13 Debian:13.1/stable [amd64]) []

@@ -11,7 +11,6 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from recorded import seen
 
 from _evernat_core.api import ApiError
 from evernat import __version__
@@ -20,6 +19,7 @@ from evernat.cli.measure import command
 from evernat.events import delivery, spool
 from evernat.events.delivery import Refused
 from evernat.health import snapshot, troubles
+from tests.support.node.recorded import seen
 
 FILES = Path(__file__).parents[4] / "roles" / "cluster" / "files"
 

@@ -11,7 +11,6 @@ import time
 from pathlib import Path
 
 import pytest
-from recorded import seen_in_zones
 
 from _evernat_core import drift, firewalls
 from evernat.cli import egress, move, status, top, trace
@@ -20,6 +19,7 @@ from evernat.events import alert
 from evernat.health import snapshot
 from evernat.kernel import syn_probe
 from evernat.replication.conntrackd import Statistics
+from tests.support.node.recorded import seen_in_zones
 
 DOCS = Path(__file__).parents[4] / "docs"
 NOW = 1797730000.0

@@ -7,12 +7,11 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from recorded import seen, seen_in_zones
-
 from evernat.cli import status, usage
 from evernat.egress.condition import Condition
 from evernat.health import catalog
 from evernat.health.translator_state import TranslatorState
+from tests.support.node.recorded import seen, seen_in_zones
 
 PAGE = Path(__file__).parents[4] / "docs" / "cli.md"
 

@@ -9,9 +9,8 @@ import pytest
 from _evernat_core import egress
 from evernat.egress import budget, dns, inspector, lookups, packet, probes, verifier
 from evernat.egress.decision import CERTIFICATE, NO_NAME, UNVERIFIED
-
-from .invariants import Bench
-from .samples import OTHER_CLIENT, REVISION, SERVER, hello, policy, tcp
+from tests.support.node.egress_invariants import Bench
+from tests.support.node.egress_samples import OTHER_CLIENT, REVISION, SERVER, hello, policy, tcp
 
 HELLO = hello(b"api.example")
 ALLOWED = egress.ALLOW | egress.tag_of("api.example")

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The cached reader of netlink attributes. tests/agent/test_egress.py covers the sockets."""
+"""The cached reader of netlink attributes. tests/netns/test_egress.py covers the sockets."""
 
 from __future__ import annotations
 

@@ -12,8 +12,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._egress.plan import pl
 from evernat.egress import fingerprint, revocation
 from evernat.egress.netfilter import Labeled
 from evernat.egress.policy import Policy
-
-from .samples import CLIENT, OTHER_CLIENT, SERVER, policy
+from tests.support.node.egress_samples import CLIENT, OTHER_CLIENT, SERVER, policy
 
 GROUPS = {
     "wide": {"clients": ["10.0.0.0/16"], "allow": ["wide.example"]},

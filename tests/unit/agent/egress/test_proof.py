@@ -12,8 +12,7 @@ import pytest
 
 from evernat.egress import proof
 from evernat.egress.decision import CERTIFICATE, FOREIGN_ADDRESS, UNVERIFIED
-
-from .samples import SERVER
+from tests.support.node.egress_samples import SERVER
 
 CLAIM = proof.Claim(("api.example",), SERVER, 8443, "10.0.1.100")
 

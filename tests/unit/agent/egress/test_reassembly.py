@@ -9,9 +9,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from evernat.egress.reassembly import MAX_BYTES, MAX_SEGMENTS, Stream
-
-from .invariants import check_inspector, check_parsers
-from .samples import hello, request
+from tests.support.node.egress_invariants import check_inspector, check_parsers
+from tests.support.node.egress_samples import hello, request
 
 NAME = b"api.example"
 names = st.lists(st.text("abzAZ09-_", min_size=1, max_size=63), max_size=3).map(lambda each: ".".join([*each, "com"]))

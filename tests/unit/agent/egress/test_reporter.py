@@ -13,8 +13,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._egress.settings impor
 from evernat.egress import allow_list, files, journal, seen
 from evernat.egress.decision import CERTIFICATE, DNS, NOT_LISTED, PORT, REASONS, REVOKED, Decision
 from evernat.egress.reporter import Reporter
-
-from .samples import CLIENT, OTHER_CLIENT, SERVER, policy
+from tests.support.node.egress_samples import CLIENT, OTHER_CLIENT, SERVER, policy
 
 API = Decision(CLIENT, SERVER, 6, 443, "api.example", DNS)
 SCAN = [Decision(CLIENT, SERVER, 6, port, "", PORT) for port in range(1, seen.MAX_ROWS + 1)]

@@ -11,8 +11,7 @@ import struct
 import pytest
 
 from evernat.egress import dns, resolver
-
-from .samples import SERVER
+from tests.support.node.egress_samples import SERVER
 
 ALIAS = struct.pack("!HHHIH", 0xC00C, 5, 1, 7, 4) + b"\1b\xc0\x0e"
 ADDRESS = b"\1b\7example\0" + struct.pack("!HHIH", 1, 1, 300, 4) + SERVER

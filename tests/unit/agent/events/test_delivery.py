@@ -13,8 +13,6 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
-from recorded import ZONES_CIB
 
 from _evernat_core.api import ApiError
 from evernat.aws import ec2, session
@@ -23,6 +21,8 @@ from evernat.events import alert as events_alert
 from evernat.events import delivery
 from evernat.events import spool as events_spool
 from evernat.pacemaker import commands
+from tests.support.node.fixtures import Recorder
+from tests.support.node.recorded import RECORDED, ZONES_CIB
 
 
 def alert(**fields: str) -> dict[str, str]:
@@ -186,7 +186,7 @@ def test_an_alerts_own_reason_is_none_and_deliver_looks_for_it(monkeypatch: pyte
     assert event is not None
     assert event.text == "eni on nat-a is active but needs attention: `sudo evernat status` there shows why"
     spooled = {"event": event.name, "host": event.host, "text": event.text, "at": 1000}
-    folder = Path(__file__).parents[1] / "pacemaker"
+    folder = RECORDED
     monitor, cib = (folder / "crm_mon.xml").read_text(), (folder / "cib.xml").read_text()
     healthy = 'exit-reason="" on_node="nat-a" call-id="16" rc-code="0"'
     complaining = cib.replace(healthy, 'exit-reason="the check is on" on_node="nat-a" call-id="16" rc-code="190"')

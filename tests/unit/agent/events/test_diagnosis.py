@@ -11,12 +11,12 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from recorded import seen
 
 from _evernat_core.api import ApiError
 from evernat.cli import events, move, status
 from evernat.events import delivery, diagnosis, spool
 from evernat.health import metrics, troubles
+from tests.support.node.recorded import seen
 
 
 class Node:

@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from recorded import seen, seen_in_zones
 
 from evernat.cli import status
 from evernat.egress.condition import Condition
@@ -20,6 +19,7 @@ from evernat.health.translator_state import TranslatorState
 from evernat.pacemaker.cluster import Step
 from evernat.state import managed, subnets, terraform
 from evernat.watcher.decision import ELSEWHERE, PARTITIONED
+from tests.support.node.recorded import seen, seen_in_zones
 
 RUNBOOK = Path(__file__).parents[4] / "docs" / "troubleshooting.md"
 PROGRAMS = (

@@ -8,13 +8,13 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from fake_egress import STATUS
-from recorded import seen, seen_in_zones
 
 from evernat.cli import cloudwatch, move, status
 from evernat.egress import condition, daemon, files
 from evernat.health import metrics, snapshot, troubles
 from evernat.watcher import agent
+from tests.support.node.fake_egress import STATUS
+from tests.support.node.recorded import seen, seen_in_zones
 
 
 def read(name="nat-a"):

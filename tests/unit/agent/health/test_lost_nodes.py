@@ -13,15 +13,14 @@ from unittest.mock import Mock
 from xml.etree import ElementTree
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.health.test_replacements import LOST
-from ansible_collections.evernat.aws.tests.unit.agent.health.test_snapshot import Host
-from recorded import CIB, MONITOR
 
 from _evernat_core.api import ApiError
 from evernat.aws import session
 from evernat.health import peers, replacements, snapshot, troubles
 from evernat.health.catalog import Trouble
 from evernat.pacemaker import commands
+from tests.support.node.fake_host import LOST, Host
+from tests.support.node.recorded import CIB, MONITOR
 
 MEMBER = (
     '<r xmlns="x"><AutoScalingInstances><member><InstanceId>i-2</InstanceId><LifecycleState>{}</LifecycleState>'

@@ -7,7 +7,6 @@ from __future__ import annotations
 from unittest.mock import Mock
 
 import pytest
-from recorded import seen, seen_in_zones
 
 from _evernat_core import drift
 from evernat.cli import move, status
@@ -18,6 +17,7 @@ from evernat.kernel.data_path import DataPath
 from evernat.pacemaker.names import NAT64_DOWN
 from evernat.state.nat64 import Health
 from evernat.util.deadline import Deadline
+from tests.support.node.recorded import seen, seen_in_zones
 
 ON_ACTIVE, ON_STANDBY = ("nat64-down", "critical", "nat-a"), ("nat64", "warning", "nat-b")
 

@@ -10,12 +10,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from recorded import seen, seen_in_zones
 
 from evernat.cli import collect
 from evernat.events import alert, delivery, spool
 from evernat.health import catalog, notify, snapshot, troubles
 from evernat.health.snapshot import Snapshot
+from tests.support.node.recorded import seen, seen_in_zones
 
 RULES = Path(__file__).parents[4] / "roles" / "monitoring" / "files" / "evernat.rules.yml"
 

@@ -5,13 +5,13 @@
 from __future__ import annotations
 
 import pytest
-from recorded import CIB, MONITOR, seen
 
 from evernat.cli import status
 from evernat.health import metrics, replacements, troubles
 from evernat.health.snapshot import Snapshot
+from tests.support.node.fake_host import LOST
+from tests.support.node.recorded import CIB, seen
 
-LOST = MONITOR.replace('name="nat-b" id="2" online="true"', 'name="nat-b" id="2" online="false"')
 NOTE = '<instance_attributes id="n"><nvpair id="i" name="instance" value="i-2"/></instance_attributes>'
 
 

@@ -9,8 +9,7 @@ import pytest
 from evernat.health import fixes, troubles
 from evernat.state.managed import CONFIGURE, SITE, TERRAFORM
 from evernat.state.subnets import NOT_APPLIED, NOT_LISTED, UNKNOWN_TABLE, Unserved
-
-from .test_troubles import changed
+from tests.support.node.recorded import changed
 
 
 def subnet(number: int, cause: str, alerts: bool) -> Unserved:

@@ -7,25 +7,11 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from recorded import seen, seen_in_zones
 
 from evernat.cli import status
 from evernat.health import catalog, outage, troubles
-from evernat.health.snapshot import Snapshot
 from evernat.pacemaker.cluster import Step
-
-NOW = 1_800_000_000.0
-
-
-def changed(here: str = "nat-a", pair: Any = (), a: Any = (), b: Any = (), **own: Any) -> Snapshot:
-    """The survey of a sound pair that nat-a serves, with other facts of the pair, of its hosts, and of this host."""
-    found = seen(here)
-    vars(found).update({"at": NOW, "uptime": 86400.0, **own})
-    vars(found.cluster).update({"since": NOW - 3600, **dict(pair)})
-    vars(found.cluster.hosts["nat-a"]).update(a)
-    vars(found.cluster.hosts["nat-b"]).update(b)
-    return found
-
+from tests.support.node.recorded import NOW, changed, seen_in_zones
 
 UNBARRED = {"attributes": {"barred": "0"}}
 NOBODY = {"holder": "", "takers": {}}

@@ -9,13 +9,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.health.test_snapshot import ZONES, Host
-from recorded import seen, seen_in_zones
 
 from evernat.cli import move, status
 from evernat.health import metrics, notify, snapshot, troubles
 from evernat.health.snapshot import Snapshot
 from evernat.state import managed, terraform
+from tests.support.node.fake_host import ZONES, Host
+from tests.support.node.recorded import seen, seen_in_zones
 
 FAILED = {"revision": "4f2c81d09a3e", "host": "nat-b", "reason": "router_mark: 0 is not in 1 to 255."}
 NOW = 1_800_000_000.0

@@ -10,12 +10,12 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.health.test_snapshot import Host
-from recorded import MONITOR, seen, seen_in_zones
 
 from evernat.cli import move
 from evernat.health import snapshot, troubles
 from evernat.pacemaker import commands
+from tests.support.node.fake_host import Host
+from tests.support.node.recorded import MONITOR, seen, seen_in_zones
 
 REASON = "eni-2 has its source/destination check on"
 FAILED_STOP = '<failures><failure op_key="eni_stop_0" node="nat-b" exitcode="1" exitreason="no link"/></failures>'

@@ -11,12 +11,12 @@ from typing import Any
 from unittest.mock import MagicMock, Mock, call
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import but
 
 from evernat.kernel import conntrack_stats, netconfig, netlink, procfs, udev
 from evernat.kernel.netconfig import LinkConfig, View
 from evernat.kernel.netlink import Address, Link, Route, Rule
 from evernat.util.deadline import Deadline
+from tests.support.node.fixtures import but
 
 MAC = "02:00:00:00:00:01"
 SYSCTLS = {

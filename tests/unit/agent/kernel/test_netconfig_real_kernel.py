@@ -12,7 +12,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import LIBRARY
+
+from tests.support.node.fixtures import LIBRARY
 
 OWN_NETWORK = ("unshare", "--map-root-user", "--net")
 BLACKHOLE = "blackhole default proto kernel metric 9999"

@@ -14,10 +14,10 @@ from unittest.mock import Mock
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from malformed import outcome
 
 from evernat.kernel import netlink
 from evernat.kernel.netlink import Netlink
+from tests.support.node.malformed import outcome
 
 
 def attribute(kind: int, value: bytes) -> bytes:

@@ -9,9 +9,9 @@ from subprocess import CompletedProcess
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from evernat.lifecycle import handover
+from tests.support.node.fixtures import Recorder
 
 
 @pytest.mark.parametrize(

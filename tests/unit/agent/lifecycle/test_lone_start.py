@@ -11,7 +11,6 @@ from unittest.mock import Mock
 from xml.etree import ElementTree
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from _evernat_core.api import ApiError
 from evernat.kernel.netlink import Link, Netlink
@@ -25,8 +24,10 @@ from evernat.watcher.partition.eni_witness import (
     UNATTACHED,
     Observation,
 )
+from tests.support.node.fixtures import Recorder
+from tests.support.node.recorded import RECORDED
 
-CIB = Path(__file__).parents[1] / "pacemaker" / "cib.xml"
+CIB = RECORDED / "cib.xml"
 
 
 @pytest.mark.parametrize(

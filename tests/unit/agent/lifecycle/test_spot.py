@@ -10,14 +10,14 @@ from typing import Any
 from unittest.mock import ANY, Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
-from recorded import MONITOR, seen
 
 from _evernat_core.api import ApiError
 from evernat.aws.imds import NoSuchItem
 from evernat.cli import status
 from evernat.health import troubles
 from evernat.lifecycle import handover, spot
+from tests.support.node.fixtures import Recorder
+from tests.support.node.recorded import MONITOR, seen
 
 AT = 1797542520  # 2026-12-17T21:22:00Z
 NOTICE = '{"action": "terminate", "time": "2026-12-17T21:22:00Z"}'

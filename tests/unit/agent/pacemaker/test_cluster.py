@@ -8,10 +8,10 @@ from typing import Any
 from xml.etree import ElementTree
 
 import pytest
-from recorded import ZONES_CIB
 
 from evernat.pacemaker import cluster
 from evernat.pacemaker.names import Service
+from tests.support.node.recorded import ZONES_CIB
 
 NODES = '<nodes><node name="nat-a" online="true"/><node name="nat-b" online="true"/></nodes>'
 STATES = {

@@ -11,11 +11,11 @@ from unittest import mock
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from malformed import broken
 
 from evernat.pacemaker import commands
 from evernat.util import process
 from evernat.util.deadline import Deadline
+from tests.support.node.malformed import broken
 
 CIB = b'<instance_attributes>\n<nvpair id="1" name="barred" value="0"/>\n<nvpair id="2" name="path" value="1"/>'
 

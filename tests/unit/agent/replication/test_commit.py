@@ -19,8 +19,7 @@ from evernat.replication import conntrackd, loader, markers, pickup
 from evernat.replication.commit import Commit
 from evernat.replication.follower import Follower
 from evernat.util.deadline import Deadline
-
-from .test_follower import STATISTICS
+from tests.support.node.recorded import STATISTICS
 
 LIMIT = 60.0  # seconds
 # The files stall-X, fail-X and once-X control the option -X.

@@ -13,39 +13,16 @@ from typing import Any
 from unittest.mock import Mock, call
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
-from ansible_collections.evernat.aws.tests.unit.virtual_time import Over
 from hypothesis import given
-from malformed import broken, outcome
 
 from evernat.replication import conntrackd, markers
 from evernat.replication.follower import Follower, MultiServiceFollower, is_resync_complete
 from evernat.util import process
 from evernat.watcher.attributes import Attribute, Replica
-
-STATISTICS = """cache internal:
-current active connections:\t           3
-connections created:\t\t          11\tfailed:\t           0
-connections updated:\t\t           0\tfailed:\t           0
-connections destroyed:\t\t           8\tfailed:\t           0
-
-cache external:
-current active connections:\t{flows:12d}
-connections created:\t\t       20481\tfailed:\t           0
-connections updated:\t\t           0\tfailed:\t           0
-connections destroyed:\t\t           0\tfailed:\t           0
-
-traffic processed:
-                   0 Bytes                         0 Pckts
-
-UDP traffic (active device=ens5):
-                1272 Bytes sent                 1264 Bytes recv
-                  80 Pckts sent {received:20d} Pckts recv
-                   0 Error send                    0 Error recv
-
-message tracking:
-                   0 Malformed msgs                    0 Lost msgs
-"""
+from tests.support.node.fixtures import Recorder
+from tests.support.node.malformed import broken, outcome
+from tests.support.node.recorded import STATISTICS
+from tests.support.virtual_time import Over
 
 
 def sample(at: float, flows: int, received: int = 1000) -> conntrackd.Sample:

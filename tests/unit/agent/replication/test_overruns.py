@@ -10,10 +10,10 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from recorded import seen
 
 from evernat.health import snapshot, troubles
 from evernat.replication import conntrackd, follower, markers, overruns
+from tests.support.node.recorded import seen
 
 RUNTIME = "netlink stats:\n\tcatch event failed:\t\t 99\n\tnetlink overrun:\t\t {}\n\tflush kernel table:\t\t 98\n"
 STATISTICS = "cache external:\ncurrent active connections: 1\nUDP traffic\n2 Pckts recv"

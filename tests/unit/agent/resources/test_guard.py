@@ -8,12 +8,12 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from _evernat_core.eni_plan import Attachment
 from evernat.kernel import icmp, netconfig
 from evernat.resources import guard as resources_guard
 from evernat.resources.guard import HolderGuard
+from tests.support.virtual_time import VirtualClock
 
 
 @pytest.mark.parametrize(

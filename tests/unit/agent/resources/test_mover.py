@@ -7,12 +7,12 @@ from __future__ import annotations
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from _evernat_core.eni_move import MoveError
 from evernat.pacemaker import ocf
 from evernat.resources.mover import retry_refused
+from tests.support.node.fixtures import Recorder
+from tests.support.virtual_time import VirtualClock
 
 
 @pytest.mark.parametrize("code", ["Timeout", "LostRace", "NotHeldBy", "HolderAlive", "IndexTaken"])

@@ -12,7 +12,6 @@ from typing import Any, Callable
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import PARAMETERS, Recorder, but
 
 from evernat.kernel import conntrack_stats, data_path, netconfig, netlink, translator
 from evernat.kernel.data_path import CheckState, DataPath, PathError
@@ -27,6 +26,7 @@ from evernat.util import lock, process
 from evernat.util.deadline import Deadline
 from evernat.util.lock import Lock
 from evernat.watcher.agent import AGENT as WATCH
+from tests.support.node.fixtures import PARAMETERS, Recorder, but
 
 FAULT = ["address 10.0.1.100 is not on ens6"]
 LESSER = ["table 100 has no blackhole default"]

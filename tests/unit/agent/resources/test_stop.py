@@ -8,8 +8,6 @@ import errno
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder, but
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from evernat.kernel import netconfig
 from evernat.kernel.netlink import Address, Link
@@ -18,6 +16,8 @@ from evernat.resources import stop
 from evernat.state import failed_starts
 from evernat.util import lock
 from evernat.util.deadline import Deadline
+from tests.support.node.fixtures import Recorder, but
+from tests.support.virtual_time import VirtualClock
 
 
 class Kernel:

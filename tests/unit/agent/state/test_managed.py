@@ -11,16 +11,6 @@ from unittest.mock import Mock
 
 import pytest
 
-# Where ansible-test runs this, conftest.py makes the agents' library known.
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  # isort: skip
-from ansible_collections.evernat.aws.tests.unit.agent.resources.eip.test_mover import (  # isort: skip
-    OWN_ENI,
-    PARAMETERS,
-    PEER,
-    TABLES,
-    Bench,
-)
-
 from _evernat_core import drift
 from _evernat_core.api import ApiError
 from evernat.aws import session
@@ -34,6 +24,16 @@ from evernat.resources.eip.client import Client
 from evernat.state import managed
 from evernat.watcher.agent import AGENT as WATCH
 from evernat.watcher.checks import drift_scan
+from tests.support.node.eip_bench import (
+    OWN_ENI,
+    PARAMETERS,
+    PEER,
+    TABLES,
+    Bench,
+)
+
+# Where ansible-test runs this, conftest.py makes the agents' library known.
+from tests.support.node.fixtures import Recorder
 
 NO_ROUTE = ApiError("InvalidParameterValue", "There is no route defined for '0.0.0.0/0' in the route table.")
 

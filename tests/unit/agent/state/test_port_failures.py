@@ -8,12 +8,12 @@ import time
 from pathlib import Path
 
 import pytest
-from recorded import seen
 
 from evernat.health import snapshot, troubles
 from evernat.kernel import conntrack_stats, ena_counters
 from evernat.state import port_failures
 from evernat.watcher.checks import throttling
+from tests.support.node.recorded import seen
 
 
 @pytest.mark.parametrize(

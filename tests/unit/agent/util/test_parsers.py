@@ -8,13 +8,13 @@ from collections.abc import Callable
 
 import pytest
 from hypothesis import given
-from malformed import broken, outcome
 
 from evernat.pacemaker import ocf
 from evernat.resources.eip.agent import AGENT as EIP
 from evernat.resources.eni.agent import AGENT as ENI
 from evernat.util import parsers
 from evernat.watcher.agent import AGENT as WATCH
+from tests.support.node.malformed import broken, outcome
 
 PARAMETERS = [parameter for agent in (ENI, EIP, WATCH) for parameter in agent.parameters]
 SOUND = b"""eni-0123456789abcdef0 02:00:00:00:00:01 10.0.1.100 10.0.1.0/24 eu-west-1 5 true 10.0.1.11,10.0.1.12

@@ -15,8 +15,6 @@ from typing import Any, Callable, Optional
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from _evernat_core.drift import Finding
 from evernat.aws.endpoint import address_of, ec2_endpoint
@@ -40,6 +38,8 @@ from evernat.watcher.decision import (
 )
 from evernat.watcher.heartbeat import fresh_beat, lock_holder, read_beat, write_beat
 from evernat.watcher.settings import Settings
+from tests.support.node.fixtures import Recorder
+from tests.support.virtual_time import VirtualClock
 
 PATIENCE = ProbeThresholds(3, 12)
 

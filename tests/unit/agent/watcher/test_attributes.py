@@ -9,10 +9,10 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from evernat.watcher.attributes import INCOMPLETE_GRACE_SECONDS, UPDATE_SECONDS, Attribute, Replica
 from evernat.watcher.decision import Verdict
+from tests.support.node.fixtures import Recorder
 
 
 class FakeChild:

@@ -15,7 +15,6 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from evernat.kernel import netlink
 from evernat.pacemaker import commands, ocf
@@ -29,6 +28,7 @@ from evernat.watcher.checks import drift_scan, fast_path, forwarding
 from evernat.watcher.decision import PARTITIONED
 from evernat.watcher.loop import Watcher
 from evernat.watcher.partition import eni_witness
+from tests.support.node.fixtures import Recorder
 
 ENI = "eni-0123456789abcdef0"
 LEAST = {"mac_address": "02:00:00:00:00:01", "private_ip": "10.0.1.100", "region": "eu-west-1"}

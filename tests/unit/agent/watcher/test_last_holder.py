@@ -8,12 +8,12 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from evernat.pacemaker import commands
 from evernat.util.deadline import Deadline
 from evernat.watcher.last_holder import RETRY_SECONDS, HolderRecorder
 from evernat.watcher.last_holder import write as write_holder
+from tests.support.node.fixtures import Recorder
 
 
 class Written:

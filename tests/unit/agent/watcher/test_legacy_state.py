@@ -7,11 +7,11 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from recorded import seen_in_zones
 
 from _evernat_core import drift
 from evernat.health import catalog, fixes, troubles
 from evernat.watcher import decision, heartbeat
+from tests.support.node.recorded import seen_in_zones
 
 DEPLOY, MANUAL = catalog.KINDS["cut-off"][1], fixes.NOT_MANAGED["site"]
 LEASE = "the other host has told EC2 that it serves"

@@ -9,11 +9,11 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from _evernat_core.drift import ELASTIC_IP
 from evernat.watcher.decision import BARRED, CLAIMED, FREE, ProbeThresholds
 from evernat.watcher.loop import Watcher
+from tests.support.virtual_time import VirtualClock
 
 LOOKS = ("check", "forwarding", "throttling", "fast_path")
 

@@ -5,7 +5,8 @@
 from __future__ import annotations
 
 from ansible_collections.evernat.aws.plugins.action.host_state import ActionModule
-from ansible_collections.evernat.aws.tests.unit.plugins.action.fake_host import action
+
+from tests.support.plugins.fake_host import action
 
 
 def test_a_package_alone_is_a_change() -> None:

@@ -7,7 +7,8 @@ from __future__ import annotations
 import pytest
 from ansible.errors import AnsibleActionFail
 from ansible_collections.evernat.aws.plugins.action.nat_agents import ActionModule
-from ansible_collections.evernat.aws.tests.unit.plugins.action.fake_host import action, said
+
+from tests.support.plugins.fake_host import action, said
 
 OPTIONS = {"library": "/lib", "packed": "{}", "program": "install"}
 

@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action.nat_host_move import ActionModule
-from ansible_collections.evernat.aws.tests.unit.plugins.action.fake_host import action, said
+
+from tests.support.plugins.fake_host import action, said
 
 
 def report(moves: int, refused: str = "") -> str:

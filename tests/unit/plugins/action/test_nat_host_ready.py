@@ -11,8 +11,9 @@ import pytest
 import yaml
 from ansible.errors import AnsibleError
 from ansible_collections.evernat.aws.plugins.action import nat_host_ready
-from ansible_collections.evernat.aws.tests.unit.plugins.action.fake_host import action, said
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+
+from tests.support.plugins.fake_host import action, said
+from tests.support.virtual_time import VirtualClock
 
 HOST = {"inventory_hostname": "nat-a", "ansible_host": "203.0.113.8"}
 

@@ -11,8 +11,9 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.action.nat_host_settings import ActionModule
 from ansible_collections.evernat.aws.plugins.action.role_settings import ROLES_DIR
-from ansible_collections.evernat.aws.tests.unit.plugins.action.fake_host import action
-from ansible_collections.evernat.aws.tests.unit.plugins.action.role_variables import loaded
+
+from tests.support.plugins.fake_host import action
+from tests.support.plugins.role_variables import loaded
 
 APPLIED = loaded(ROLES_DIR.parent / "playbooks" / "inventory" / "existing.yml")["evernat_hosts"]["vars"]
 MAGIC = {"inventory_hostname": "nat-a", "groups": {"evernat_hosts": ["nat-a", "nat-b"]}}

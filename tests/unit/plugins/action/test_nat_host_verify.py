@@ -7,7 +7,8 @@ from __future__ import annotations
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.action.nat_host_verify import ActionModule
-from ansible_collections.evernat.aws.tests.unit.plugins.action.fake_host import action, said
+
+from tests.support.plugins.fake_host import action, said
 
 QUESTIONS = {"host": "nat-a", "commands": {}, "closing": "The client routes were not changed."}
 VARIABLES = {

@@ -14,9 +14,10 @@ from ansible_collections.evernat.aws.plugins.action import nat_pair
 from ansible_collections.evernat.aws.plugins.action.nat_pair import ActionModule, Options, unconfigured_message
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
-from ansible_collections.evernat.aws.tests.unit.plugins.action.role_variables import inside, module
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import FakeBoto, refusal
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+
+from tests.support.plugins.fake_boto import FakeBoto, refusal
+from tests.support.plugins.role_variables import inside, module
+from tests.support.virtual_time import VirtualClock
 
 PAIR = {"name": "nat", "hosts": [{"name": "a"}, {"name": "b"}]}
 ADMINS = ["10.8.0.0/16"]

@@ -9,8 +9,9 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.action.nat_pair_parts import ActionModule
 from ansible_collections.evernat.aws.plugins.action.role_settings import ROLES_DIR, Validated
-from ansible_collections.evernat.aws.tests.unit.plugins.action.fake_host import action
-from ansible_collections.evernat.aws.tests.unit.plugins.action.role_variables import loaded, module
+
+from tests.support.plugins.fake_host import action
+from tests.support.plugins.role_variables import loaded, module
 
 SHARED, ZONES = "existing.yml", "existing-zones.yml"
 

@@ -13,8 +13,9 @@ from ansible_collections.evernat.aws.plugins.action.role_settings import (
     ActionModule,
     trust_as_template,
 )
-from ansible_collections.evernat.aws.tests.unit.plugins.action.fake_host import action
-from ansible_collections.evernat.aws.tests.unit.plugins.action.role_variables import inside, judged, loaded, module
+
+from tests.support.plugins.fake_host import action
+from tests.support.plugins.role_variables import inside, judged, loaded, module
 
 SUBNET, TABLE = "subnet-0123456789abcdef0", "rtb-0123456789abcdef0"
 PAIR = {"provision_name": "nat", "provision_subnet_id": SUBNET, "provision_route_table_ids": [TABLE]}

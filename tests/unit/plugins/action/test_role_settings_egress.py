@@ -5,7 +5,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.plugins.action.role_variables import judged
+
+from tests.support.plugins.role_variables import judged
 
 PAIR = {"provision_region": "eu-west-1", "provision_subnet_id": "subnet-0123456789abcdef0"}
 

@@ -21,7 +21,8 @@ from ansible_collections.evernat.aws.plugins.modules.host_state import (
     present_state,
     systemctl_commands,
 )
-from ansible_collections.evernat.aws.tests.unit.plugins.modules.fake_module import Module
+
+from tests.support.plugins.fake_module import Module
 
 RUNNING = Unit(runs=True, is_enabled=True, is_outdated=False, since=1000.0)
 STOPPED = Unit(runs=False, is_enabled=False, is_outdated=False, since=0.0)

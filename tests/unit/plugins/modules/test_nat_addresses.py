@@ -9,8 +9,9 @@ from unittest import mock
 
 import pytest
 from ansible_collections.evernat.aws.plugins.modules import nat_addresses
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import refusal
-from ansible_collections.evernat.aws.tests.unit.plugins.modules.fake_module import AwsModule
+
+from tests.support.plugins.fake_boto import refusal
+from tests.support.plugins.fake_module import AwsModule
 
 IPS = ["10.0.1.4", "10.0.1.5", "10.0.1.6"]
 

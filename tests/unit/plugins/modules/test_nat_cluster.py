@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.modules import nat_cluster
-from ansible_collections.evernat.aws.tests.unit.plugins.modules.fake_module import Module
+
+from tests.support.plugins.fake_module import Module
 
 DIFFERS = {"sh -c": (1, "<diff/>", ""), "cibadmin --query": (0, '<cib dc-uuid="1">', "")}
 BROKEN, PATCH = (2, "", "broken"), {"patch": "compare"}

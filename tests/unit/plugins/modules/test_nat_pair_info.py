@@ -14,9 +14,10 @@ from unittest import mock
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Iam
 from ansible_collections.evernat.aws.plugins.modules import nat_pair_info
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import refusal
-from ansible_collections.evernat.aws.tests.unit.plugins.modules.fake_module import AwsModule
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair import FOUND, instance, table
+
+from tests.support.plugins.fake_boto import refusal
+from tests.support.plugins.fake_module import AwsModule
+from tests.support.plugins.sample_pair import FOUND, instance, table
 
 ENI, TAG = "eni-nat", "evernat:pair"
 ADDRESS = {"private_ip": "10.0.1.100", "public_ip": "198.51.100.7", "allocation_id": "eipalloc-7"}

@@ -8,9 +8,10 @@ from typing import Any
 from unittest import mock
 
 from ansible_collections.evernat.aws.plugins.modules import trial_questions
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import FakeBoto
-from ansible_collections.evernat.aws.tests.unit.plugins.modules.fake_module import AwsModule
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+
+from tests.support.plugins.fake_boto import FakeBoto
+from tests.support.plugins.fake_module import AwsModule
+from tests.support.virtual_time import VirtualClock
 
 
 def test_ec2_is_asked_under_the_tasks_deadline() -> None:

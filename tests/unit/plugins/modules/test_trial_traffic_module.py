@@ -8,7 +8,8 @@ from unittest import mock
 from urllib.error import URLError
 
 from ansible_collections.evernat.aws.plugins.modules import trial_traffic
-from ansible_collections.evernat.aws.tests.unit.plugins.modules.fake_module import Module
+
+from tests.support.plugins.fake_module import Module
 
 URL = "http://127.0.0.1:9/record.jsonl"
 

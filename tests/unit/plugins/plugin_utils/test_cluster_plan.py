@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the derived Pacemaker resources. tests/expected contains the rendered configuration."""
+"""Test the derived Pacemaker resources. tests/snapshots contains the rendered configuration."""
 
 from __future__ import annotations
 
@@ -12,7 +12,8 @@ import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils import _cluster_plan
 from ansible_collections.evernat.aws.plugins.plugin_utils._cluster_plan import order, plan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils._pair.model.test_pair import in_a_ring, look
+
+from tests.support.plugins.sample_pair import in_a_ring, look
 
 DEFAULTS = Path(_cluster_plan.__file__).parents[2] / "roles" / "cluster" / "defaults" / "main.yml"
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the NAT64 settings and transit addresses. tests/agent/nat64_cases.py sends packets."""
+"""Test the NAT64 settings and transit addresses. tests/support/netns/nat64_cases.py sends packets."""
 
 from __future__ import annotations
 
@@ -12,7 +12,8 @@ from ansible_collections.evernat.aws.plugins.plugin_utils import _router_nat64 a
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress import plan as egress
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress.settings import MAX_CLIENTS
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import plan
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.test_router_plan import SHARED, in_ring
+
+from tests.support.plugins.router_variables import SHARED, in_ring
 
 GROUPS = {
     "all": {"clients": ["0.0.0.0/0"]},

@@ -13,15 +13,15 @@ from typing import Any
 from unittest.mock import ANY, Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import but
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.ec2_model import ATTACH, DETACH, ENI, Fate, Model
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
-from recorded import seen
 
 from evernat.aws import session
 from evernat.cli.measure import command, eni
 from evernat.health import snapshot, troubles
 from evernat.kernel import netconfig
+from tests.support.node.fixtures import but
+from tests.support.node.recorded import seen
+from tests.support.plugins.ec2_model import ATTACH, DETACH, ENI, Fate, Model
+from tests.support.virtual_time import VirtualClock
 
 OWN = "i-a"
 

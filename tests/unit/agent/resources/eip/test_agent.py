@@ -10,12 +10,6 @@ from unittest.mock import Mock
 
 import pytest
 
-# Where ansible-test runs this, conftest.py makes the agents' library known.
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  # isort: skip
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock  # isort: skip
-
-from stale_ec2 import StaleEc2
-
 from _evernat_core.api import ApiError
 from evernat.aws import session
 from evernat.kernel import netconfig
@@ -33,8 +27,12 @@ from evernat.util import lock
 from evernat.util.deadline import Deadline
 from evernat.watcher.modes import eip
 from evernat.watcher.partition import eip_witness
+from tests.support.node.eip_bench import EIP, OWN_ENI, OWN_IP, PARAMETERS, TABLES
 
-from .test_mover import EIP, OWN_ENI, OWN_IP, PARAMETERS, TABLES
+# Where ansible-test runs this, conftest.py makes the agents' library known.
+from tests.support.node.fixtures import Recorder
+from tests.support.node.stale_ec2 import StaleEc2
+from tests.support.virtual_time import VirtualClock
 
 
 @pytest.fixture

@@ -9,7 +9,6 @@ from contextlib import nullcontext
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from evernat.aws import public_server
 from evernat.aws.endpoint import FALLBACK_URL
@@ -17,6 +16,7 @@ from evernat.kernel import syn_probe
 from evernat.resources.eip import arrival
 from evernat.resources.eip.arrival import CLIENT_BLOCKED, NO_SERVER, UNVERIFIED, Arrival, choose_server
 from evernat.util.deadline import Deadline
+from tests.support.virtual_time import VirtualClock
 
 EC2, PUBLIC, PRIVATE = "https://ec2.example", "192.0.2.100", "10.0.1.200"
 SETTINGS = Mock(endpoint=EC2, private_ip="10.0.1.4")

@@ -10,17 +10,16 @@ from xml.etree import ElementTree
 
 import pytest
 
-# Where ansible-test runs this, conftest.py makes the agents' library known.
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock  # isort: skip
-
-from stale_ec2 import EIP, PLACES, A, B, StaleEc2
-
 from _evernat_core import api
 from _evernat_core.api import ApiError
 from evernat.resources.eip import claim_tags, client
 from evernat.resources.eip.association import Association
 from evernat.resources.eip.client import Client, eager_retry_delay
 from evernat.resources.eip.routes import Route
+from tests.support.node.stale_ec2 import EIP, PLACES, A, B, StaleEc2
+
+# Where ansible-test runs this, conftest.py makes the agents' library known.
+from tests.support.virtual_time import VirtualClock
 
 ANSWER = "<r><associationId>eipassoc-2</associationId><addressesSet><item/></addressesSet></r>"
 TO_OWN = {"AllocationId": "eipalloc-1", "NetworkInterfaceId": "eni-1", "PrivateIpAddress": "10.0.1.20"}

@@ -11,8 +11,7 @@ import pytest
 
 from evernat.aws import session
 from evernat.resources.eip import agent, dependencies
-
-from .test_mover import EIP, PARAMETERS
+from tests.support.node.eip_bench import EIP, PARAMETERS
 
 
 @pytest.fixture

@@ -12,10 +12,6 @@ from unittest.mock import Mock
 
 import pytest
 
-# Where ansible-test runs this, conftest.py makes the agents' library known.
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  # isort: skip
-
-
 from _evernat_core.api import ApiError
 from evernat.kernel import netconfig
 from evernat.pacemaker import ocf
@@ -24,8 +20,10 @@ from evernat.resources.eip.agent import AGENT
 from evernat.state import failed_starts, moves
 from evernat.util import lock
 from evernat.util.deadline import Deadline
+from tests.support.node.eip_bench import EIP, PARAMETERS, PEER
 
-from .test_mover import EIP, PARAMETERS, PEER
+# Where ansible-test runs this, conftest.py makes the agents' library known.
+from tests.support.node.fixtures import Recorder
 
 MOVE = [
     "both hosts get the clients' packets",

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the nft commands that mirror client traffic. tests/agent/test_data_path.py tests their effect."""
+"""Test the nft commands that mirror client traffic. tests/netns/test_data_path.py tests their effect."""
 
 from __future__ import annotations
 

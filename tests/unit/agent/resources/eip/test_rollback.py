@@ -13,8 +13,7 @@ from evernat.pacemaker import ocf
 from evernat.resources.eip import agent, migrate, mirror, rollback
 from evernat.util import process
 from evernat.util.deadline import Deadline
-
-from .test_mover import PARAMETERS
+from tests.support.node.eip_bench import PARAMETERS
 
 
 @pytest.fixture

@@ -11,8 +11,6 @@ from unittest.mock import ANY, Mock
 from xml.etree import ElementTree
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder, but
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 
 from _evernat_core.api import ApiError
 from _evernat_core.eni_plan import Attachment, Interface
@@ -31,6 +29,8 @@ from evernat.util.deadline import Deadline
 from evernat.util.prefetch import VALID_SECONDS, Prefetch
 from evernat.watcher.modes import eni
 from evernat.watcher.partition import eni_witness
+from tests.support.node.fixtures import Recorder, but
+from tests.support.virtual_time import VirtualClock
 
 ENI = "eni-0123456789abcdef0"
 MAC = "02:00:00:00:00:01"

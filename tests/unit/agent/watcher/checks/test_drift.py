@@ -15,12 +15,10 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from _evernat_core import drift
 from _evernat_core.api import ApiError
 from _evernat_core.routes import DeletedTarget
-from evernat.aws import ec2
 from evernat.health import reports
 from evernat.pacemaker import ocf
 from evernat.state import findings
@@ -31,9 +29,9 @@ from evernat.watcher.checks import drift as checks_drift
 from evernat.watcher.checks import drift_scan
 from evernat.watcher.checks.drift_scan import DriftScanner, Outcome
 from evernat.watcher.modes import eni
+from tests.support.node.drift_ec2 import ENI, HERE, INTERFACE, OTHER, TABLE, TABLES, FakeEc2
+from tests.support.node.fixtures import Recorder
 
-ENI, HERE, OTHER = "eni-0123456789abcdef0", "i-0aaaaaaaaaaaaaaaa", "i-0bbbbbbbbbbbbbbbb"
-TABLE = "rtb-0123456789abcdef0"
 WANTED = drift.Expected(ENI, "10.0.1.100", "eipalloc-0123456789abcdef0", ["sg-1", "sg-2"], [TABLE])
 
 
@@ -153,42 +151,6 @@ def test_the_calls_that_put_things_right() -> None:
 )
 def test_what_somebody_else_decided_is_never_overwritten(changes: dict[str, Any]) -> None:
     assert calls(list(drift.REPAIRABLE_KINDS), **changes) == []
-
-
-INTERFACE = f"""<R xmlns="http://ec2.amazonaws.com/doc/2016-11-15/"><networkInterfaceSet><item>
-<networkInterfaceId>{ENI}</networkInterfaceId><vpcId>vpc-1</vpcId><subnetId>subnet-1</subnetId><sourceDestCheck>false</sourceDestCheck><groupSet><item><groupId>sg-1</groupId>
-</item><item><groupId>sg-2</groupId></item></groupSet><attachment><attachmentId>eni-attach-1</attachmentId>
-<instanceId>{HERE}</instanceId><deleteOnTermination>false</deleteOnTermination></attachment><association>
-<allocationId>eipalloc-0123456789abcdef0</allocationId></association></item></networkInterfaceSet></R>"""
-TABLES = f"""<R xmlns="http://ec2.amazonaws.com/doc/2016-11-15/"><routeTableSet><item><routeTableId>{TABLE}</routeTableId><routeSet>
-<item><destinationCidrBlock>10.0.0.0/16</destinationCidrBlock><gatewayId>local</gatewayId></item>
-<item><destinationCidrBlock>0.0.0.0/0</destinationCidrBlock><instanceId>{HERE}</instanceId>
-<networkInterfaceId>{ENI}</networkInterfaceId></item></routeSet></item></routeTableSet></R>"""
-
-
-class FakeEc2:
-    """Answers each action with its XML, or raises; keeps what it was asked."""
-
-    def __init__(self, **answers: Any) -> None:
-        self.answers = {"DescribeNetworkInterfaces": INTERFACE, "DescribeRouteTables": TABLES, **answers}
-        self.asked: list[dict[str, str]] = []
-        self.clock_error = 0.0
-
-    def ask(self, parameters: dict[str, str], timeout: float) -> Any:
-        self.asked.append(parameters)
-        answer = self.answers.get(parameters["Action"], "<R/>")
-        if isinstance(answer, Exception):
-            raise answer
-        return ec2.ElementTree.fromstring(answer)
-
-    dry_run = ask
-
-    def may_attach(self, interface_id: str, instance_id: str, device_index: int, timeout: float) -> None:
-        if "attach" in self.answers:
-            raise self.answers["attach"]
-
-    def actions(self) -> list[str]:
-        return [parameters["Action"] for parameters in self.asked]
 
 
 def account_of(client: FakeEc2, *allowed: str) -> DriftScanner:

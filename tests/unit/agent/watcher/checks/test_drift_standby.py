@@ -9,7 +9,6 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from standby_vpc import INSTANCE, PEER_IP, StandbyVpc
 
 from evernat.aws import imds, session
 from evernat.pacemaker import ocf
@@ -18,6 +17,7 @@ from evernat.watcher import agent, heartbeat
 from evernat.watcher.checks import drift_scan
 from evernat.watcher.checks.drift import DriftCheck
 from evernat.watcher.modes import eip
+from tests.support.node.standby_vpc import INSTANCE, PEER_IP, StandbyVpc
 
 EIP, GROUP = "eipalloc-0123456789abcdef0", "sg-0123456789abcdef0"
 

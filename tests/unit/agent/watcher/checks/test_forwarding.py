@@ -12,8 +12,6 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
-from recorded import CIB, seen
 
 from evernat.cli import trace
 from evernat.health import metrics, troubles
@@ -24,6 +22,8 @@ from evernat.pacemaker.names import Service
 from evernat.state import findings
 from evernat.watcher.checks import forwarding
 from evernat.watcher.checks.forwarding import SilenceDetector
+from tests.support.node.fixtures import Recorder
+from tests.support.node.recorded import CIB, seen
 
 CLIENT, SERVER, OURS = "10.0.2.1", "192.0.2.10", "10.0.1.100"
 

@@ -13,9 +13,8 @@ import pytest
 from _evernat_core import drift
 from evernat.state import change_marker, cutover, nat64, subnets
 from evernat.watcher.checks import nat64_drift
-
-from .test_drift import ENI, TABLE
-from .test_vpc_path import (
+from tests.support.node.drift_ec2 import ENI, TABLE
+from tests.support.node.vpc_rules import (
     LET_IN,
     MTU,
     OPEN_ACLS,

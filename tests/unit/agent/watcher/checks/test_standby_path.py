@@ -8,14 +8,14 @@ from typing import Any
 from unittest.mock import MagicMock, Mock
 
 import pytest
-import standby_vpc
-from standby_vpc import ENI, MAC, OWN_IP, PEER_IP, StandbyVpc
 
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from evernat.pacemaker.names import FLOATING_ENI
 from evernat.resources.eip.association import FOREIGN
 from evernat.watcher.checks import standby_path
 from evernat.watcher.settings import Settings
+from tests.support.node import standby_vpc
+from tests.support.node.standby_vpc import ENI, MAC, OWN_IP, PEER_IP, StandbyVpc
 
 EC2, CHECK_IP, PUBLIC = "ec2.eu-west-1.amazonaws.com", "checkip.amazonaws.com", "192.0.2.1"
 STARTS = '<r><actions><rsc_action action="move" resource="eni" dest="nat-b"/></actions></r>'

@@ -10,12 +10,12 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from recorded import seen
 
 from evernat.health import metrics, troubles
 from evernat.kernel import ena_counters
 from evernat.state import throttling as state_throttling
 from evernat.watcher.checks import throttling
+from tests.support.node.recorded import seen
 
 DOCS = Path(__file__).resolve().parents[5] / "docs"
 

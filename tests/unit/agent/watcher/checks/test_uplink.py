@@ -10,7 +10,6 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from evernat.kernel import netconfig
 from evernat.pacemaker import ocf
@@ -19,6 +18,7 @@ from evernat.watcher.checks import uplink
 from evernat.watcher.decision import BARRED, Observations, ProbeThresholds, Verdict, decide
 from evernat.watcher.heartbeat import read_beat, write_beat
 from evernat.watcher.tcp_probe import TcpProbe
+from tests.support.node.fixtures import Recorder
 
 HOLDDOWN = 600.0
 

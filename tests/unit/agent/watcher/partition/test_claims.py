@@ -13,9 +13,6 @@ from typing import Any
 
 import pytest
 
-# Where ansible-test runs this, conftest.py makes the agents' library known.
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder  # isort: skip
-
 from evernat.pacemaker import membership
 from evernat.replication import conntrackd, markers
 from evernat.replication.conntrackd import ReplicaError
@@ -38,6 +35,9 @@ from evernat.watcher.partition.claims import Claims
 from evernat.watcher.partition.eip_witness import ClaimReading
 from evernat.watcher.partition.queries import MAX_RETRY_SECONDS
 from evernat.watcher.partition.reconciler import DRIFT_PASS_SECONDS, MAX_PASS_SECONDS
+
+# Where ansible-test runs this, conftest.py makes the agents' library known.
+from tests.support.node.fixtures import Recorder
 
 
 class World:

@@ -9,7 +9,6 @@ from unittest.mock import Mock
 from xml.etree import ElementTree
 
 import pytest
-from ansible_collections.evernat.aws.tests.unit.agent.conftest import Recorder
 
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from _evernat_core.eni_plan import Attachment, Interface
@@ -24,6 +23,7 @@ from evernat.watcher.partition.eni_witness import (
     Observation,
 )
 from evernat.watcher.partition.hold_off import DETACHED_SECONDS, MIN_HOLD_OFF_SECONDS, HoldOff
+from tests.support.node.fixtures import Recorder
 
 ROUND = 0.1
 OURS_ID, OTHERS_ID = "i-0a", "i-0b"

@@ -23,7 +23,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.client import (
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_move import move
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Wanted
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import (
+
+from tests.support.plugins.fake_boto import (
     ENI,
     A,
     B,
@@ -32,7 +33,7 @@ from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto i
     interface,
     refusal,
 )
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+from tests.support.virtual_time import VirtualClock
 
 THROTTLED = refusal("RequestLimitExceeded", status=503)
 

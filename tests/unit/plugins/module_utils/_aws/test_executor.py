@@ -24,9 +24,10 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
     query,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._aws.private_ips import ensure_count
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import FakeBoto, refusal
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
 from botocore.exceptions import ReadTimeoutError
+
+from tests.support.plugins.fake_boto import FakeBoto, refusal
+from tests.support.virtual_time import VirtualClock
 
 LOST = refusal("InternalError", status=500)
 NO_PROFILE = refusal(

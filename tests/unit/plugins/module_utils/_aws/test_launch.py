@@ -18,8 +18,9 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.launch import (
     start,
 )
 from ansible_collections.evernat.aws.plugins.modules import nat_host
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import FakeBoto, refusal
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+
+from tests.support.plugins.fake_boto import FakeBoto, refusal
+from tests.support.virtual_time import VirtualClock
 
 PARAMS = {
     "name": "nat-a",

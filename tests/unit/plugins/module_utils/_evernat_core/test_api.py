@@ -12,7 +12,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api impo
     ApiError,
     retry_api_call,
 )
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+
+from tests.support.virtual_time import VirtualClock
 
 KINDS = {
     "lost": "Timeout ConnectionError BadAnswer RequestTimeout InternalError InternalFailure",

@@ -20,14 +20,15 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_move
     move,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Attachment, Wanted
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.ec2_model import (
+
+from tests.support.plugins.ec2_model import (
     ENI,
     FULL,
     Fate,
     Model,
     read_before,
 )
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+from tests.support.virtual_time import VirtualClock
 
 A, B, C = "i-a", "i-b", "i-c"
 MOVE = [DESCRIBE, DETACH, DESCRIBE, ATTACH, DESCRIBE]

@@ -20,16 +20,17 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_move
     move,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Wanted
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.ec2_model import (
+from hypothesis import HealthCheck, event, given, settings
+from hypothesis import strategies as st
+
+from tests.support.plugins.ec2_model import (
     ENI,
     Call,
     Fate,
     Model,
     read_before,
 )
-from ansible_collections.evernat.aws.tests.unit.virtual_time import SharedClock
-from hypothesis import HealthCheck, event, given, settings
-from hypothesis import strategies as st
+from tests.support.virtual_time import SharedClock
 
 A, B, C = "i-a", "i-b", "i-c"
 CALL_TIMEOUT = 3.0

@@ -13,7 +13,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_plan import Wanted
 from ansible_collections.evernat.aws.plugins.module_utils._impl.eni_move import run, to_wanted
 from ansible_collections.evernat.aws.plugins.modules import eni_move
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import (
+
+from tests.support.plugins.fake_boto import (
     ENI,
     A,
     B,
@@ -22,8 +23,8 @@ from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto i
     interface,
     refusal,
 )
-from ansible_collections.evernat.aws.tests.unit.plugins.modules.fake_module import AwsModule
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+from tests.support.plugins.fake_module import AwsModule
+from tests.support.virtual_time import VirtualClock
 
 MOVE = ["detach_network_interface", "attach_network_interface"]
 

@@ -11,7 +11,8 @@ from unittest import mock
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._impl.host_revision import files, revision, settings, system
 from ansible_collections.evernat.aws.plugins.modules import nat_host_revision
-from ansible_collections.evernat.aws.tests.unit.plugins.modules.fake_module import Module
+
+from tests.support.plugins.fake_module import Module
 
 CIB = """
 <cib epoch="{epoch}"><configuration>

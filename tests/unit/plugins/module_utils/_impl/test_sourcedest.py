@@ -12,7 +12,8 @@ import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, Failure
 from ansible_collections.evernat.aws.plugins.module_utils._impl.sourcedest import run
 from ansible_collections.evernat.aws.plugins.modules import nat_sourcedest
-from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto import (
+
+from tests.support.plugins.fake_boto import (
     ENI,
     A,
     B,
@@ -20,8 +21,8 @@ from ansible_collections.evernat.aws.tests.unit.plugins.module_utils.fake_boto i
     interface,
     refusal,
 )
-from ansible_collections.evernat.aws.tests.unit.plugins.modules.fake_module import AwsModule
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+from tests.support.plugins.fake_module import AwsModule
+from tests.support.virtual_time import VirtualClock
 
 MODIFY = "modify_network_interface_attribute"
 

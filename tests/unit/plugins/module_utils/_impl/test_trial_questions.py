@@ -9,7 +9,8 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 from ansible_collections.evernat.aws.plugins.module_utils._impl import trial_questions
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+
+from tests.support.virtual_time import VirtualClock
 
 TAGS = {"evernat:trial": "nat", "team": "network"}
 

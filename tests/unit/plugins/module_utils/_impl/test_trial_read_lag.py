@@ -9,7 +9,8 @@ from typing import Any, Callable
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_read_lag import MAX_CHANGES, measure
-from ansible_collections.evernat.aws.tests.unit.virtual_time import VirtualClock
+
+from tests.support.virtual_time import VirtualClock
 
 
 def measured(is_old: Callable[[int, float], bool], seconds: float = 600.0) -> dict[str, Any]:

@@ -22,7 +22,8 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory im
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.access import Inspection, SshAccess
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.connection import ACCEPT_NEW
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.inventory import variables_of
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair import FOUND, PLACE, WANTED
+
+from tests.support.plugins.sample_pair import FOUND, PLACE, WANTED
 
 SYSTEMS = {"__provision_systems": {"debian-13": {"owner": WANTED["image_owner"], "user": "admin"}}}
 INSTANCE_ID = {"ansible_host": "{{ evernat_instance_id }}"}

@@ -13,11 +13,13 @@ import pytest
 import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import existing
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils._pair.model.test_pair import (
+
+from tests.support.plugins.sample_pair import (
+    FOUND,
+    WANTED,
     in_a_ring,
     in_two_zones,
 )
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair import FOUND, WANTED
 
 PLAYBOOKS = Path(__file__).parents[6] / "playbooks"
 Change = Callable[[dict[str, Any], list[dict[str, Any]]], Any]

@@ -17,8 +17,9 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.factory imp
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import remove_rest
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import managed_policies
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils._pair.plan.test_base import account
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair import (
+
+from tests.support.plugins.sample_account import account
+from tests.support.plugins.sample_pair import (
     ACCOUNT,
     FOUND,
     PLACE,

@@ -10,11 +10,12 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import pr
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import discovery_filters
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, ControlNode
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils._pair.checks.test_variables_problems import (
+
+from tests.support.plugins.sample_pair import PLACE, WANTED
+from tests.support.plugins.variable_cases import (
     CASES,
     own_network,
 )
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair import PLACE, WANTED
 
 MORE = {
     "no name": {"name": ""},

@@ -4,32 +4,24 @@
 
 from __future__ import annotations
 
-import copy
-from collections.abc import Callable
 from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair import (
+
+from tests.support.plugins.sample_pair import (
     FOUND,
     OTHER,
     WANTED,
+    Change,
     address,
+    in_a_ring,
+    in_two_zones,
     instance,
-    interface,
-    subnet,
-    table,
+    look,
     tags,
 )
-
-Change = Callable[[dict[str, Any], dict[str, Any]], Any]
-
-
-def look(change: Change = lambda wanted, found: None, **more: Any) -> Pair:
-    wanted, found = copy.deepcopy(WANTED), copy.deepcopy(FOUND)
-    change(wanted, found)
-    return build_pair(wanted, found, **more)
 
 
 def told(pair: Pair) -> list[dict[str, Any]]:
@@ -147,33 +139,6 @@ def test_route_tables_of_another_account_are_judged_once_their_owner_had_the_tim
     assert told(asked)[0]["cluster_route_table_ids"] == []  # the hosts don't wait for it
 
 
-def in_two_zones(wanted: dict[str, Any], found: dict[str, Any]) -> None:
-    """Each host has clients and an interface of its own; nat-a serves both."""
-    wanted["hosts"] = [
-        {"name": name, "subnet_id": f"subnet-{name}", "route_table_ids": [f"rtb-{name}"]} for name in "ab"
-    ]
-    wanted.update(route_table_ids=[], client_cidrs=[], eni_ip="")
-    serving = [{"PublicIp": f"198.51.100.{n}", "AllocationId": f"eipalloc-{n}"} for n in (1, 2)]
-    found["interfaces"] = [
-        interface(
-            "nat-a", "subnet-a", "i-a",
-            {"PrivateIpAddress": "10.0.1.5", "Association": serving[0]},
-            {"PrivateIpAddress": "10.0.1.6", "Association": serving[1]},
-        ),
-        interface("nat-b", "subnet-b", "i-b", {"PrivateIpAddress": "10.0.3.5"}, {"PrivateIpAddress": "10.0.3.6"}),
-    ]  # fmt: skip
-    found["interfaces"][0]["PrivateIpAddresses"].reverse()  # EC2 promises no order
-    found["addresses"] = [address("nat-a", "198.51.100.1"), address("nat-b", "198.51.100.2")]
-    cidrs = {"a": "10.0.1.0/24", "b": "10.0.3.0/24", "of-a": "10.0.2.0/24", "of-b": "10.0.4.0/24"}
-    found["subnets"] = [subnet(name, cidr) for name, cidr in cidrs.items()]
-    found["tables"] = [
-        table("public", {"GatewayId": "igw-1"}, "subnet-a", "subnet-b"),
-        *(table(name, {"NetworkInterfaceId": "eni-nat-a"}, f"subnet-of-{name}") for name in "ab"),
-    ]
-    ranges = [{"CidrIp": "10.0.2.0/24"}, {"CidrIp": "10.0.4.0/24"}]
-    found["groups"][0]["IpPermissions"] = [{"IpProtocol": "-1", "IpRanges": ranges}]
-
-
 def test_in_two_zones_each_host_is_told_of_both_services() -> None:
     pair = look(in_two_zones)
     assert pair.troubles() == ([], [])
@@ -199,18 +164,6 @@ def test_in_two_zones_a_missing_elastic_ip_is_named() -> None:
     pair = look(without)
     assert pair.troubles()[0] == ["nat-b has no Elastic IP: run the playbook site"]
     assert told(pair) == []
-
-
-def in_a_ring(wanted: dict[str, Any], found: dict[str, Any]) -> None:
-    """Three hosts, each with clients. Each stands in for the one before it, and the first for the last."""
-    in_two_zones(wanted, found)
-    wanted["hosts"].append({"name": "c", "subnet_id": "subnet-c", "route_table_ids": ["rtb-c"]})
-    found["instances"].append(instance("c", 12))
-    more = interface("nat-c", "subnet-c", "i-c", {"PrivateIpAddress": "10.0.5.5"}, {"PrivateIpAddress": "10.0.5.6"})
-    found["interfaces"].append(more)
-    found["addresses"].append(address("nat-c", "198.51.100.3"))
-    found["subnets"] += [subnet("c", "10.0.5.0/24"), subnet("of-c", "10.0.6.0/24")]
-    found["tables"].append(table("c", {"NetworkInterfaceId": "eni-nat-c"}, "subnet-of-c"))
 
 
 def test_in_a_ring_each_service_is_a_matter_of_two_hosts() -> None:

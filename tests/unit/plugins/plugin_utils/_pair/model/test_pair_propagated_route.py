@@ -11,7 +11,8 @@ import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import remove_rest
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair import FOUND, WANTED
+
+from tests.support.plugins.sample_pair import FOUND, WANTED
 
 PROPAGATED = {
     "DestinationCidrBlock": "0.0.0.0/0", "GatewayId": "vgw-1", "State": "active", "Origin": "EnableVgwRoutePropagation",

@@ -1,19 +1,20 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the preflight errors and provisioning steps of a cluster. tests/roles executes the steps."""
+"""Test the preflight errors and provisioning steps of a cluster. tests/emulator executes the steps."""
 
 from __future__ import annotations
 
 import copy
-from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused, preview
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks.preflight import problems
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.factory import build_plan
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, ControlNode
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair import (
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import ControlNode
+
+from tests.support.plugins.sample_account import account
+from tests.support.plugins.sample_pair import (
     ACCOUNT,
     FOUND,
     PLACE,
@@ -36,13 +37,6 @@ FIRST_RUN = [
     "disable the source/dest check",
     "grant the IAM permissions for failover",
 ]
-
-
-NOBODY = ControlNode()
-
-
-def account(controller: ControlNode = NOBODY, place: dict[str, Any] | None = None, **wanted: Any) -> Account:
-    return Account(build_pair({**WANTED, **wanted}, {**copy.deepcopy(PLACE), **(place or {})}), controller)
 
 
 def test_what_can_be_made_is_planned() -> None:

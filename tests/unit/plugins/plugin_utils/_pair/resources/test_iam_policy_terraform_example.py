@@ -9,7 +9,8 @@ from pathlib import Path
 
 import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy, security_groups
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair import WANTED
+
+from tests.support.plugins.sample_pair import WANTED
 
 INVENTORY = Path(__file__).resolve().parents[6] / "playbooks" / "inventory"
 EXAMPLE = (INVENTORY / "existing.tf").read_text()

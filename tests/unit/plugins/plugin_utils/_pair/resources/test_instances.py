@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the errors that prevent a cluster's instances from launching. tests/expected has the launch calls."""
+"""Test the errors that prevent a cluster's instances from launching. tests/snapshots has the launch calls."""
 
 from __future__ import annotations
 
@@ -9,8 +9,9 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import instances, scaling_groups
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils._pair.plan.test_base import account
-from ansible_collections.evernat.aws.tests.unit.plugins.plugin_utils.sample_pair import FOUND, PLACE, instance
+
+from tests.support.plugins.sample_account import account
+from tests.support.plugins.sample_pair import FOUND, PLACE, instance
 
 (TYPE,) = PLACE["types"]
 

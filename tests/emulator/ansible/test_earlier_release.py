@@ -10,12 +10,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from emulated_site import Site
 
 from lab.account import OF_ONE_INTERFACE, make_account
 from lab.aws import Aws, AwsSettings
 from lab.operator import BUNDLE, install_collection
 from lab.released import RELEASES, unpack
+from tests.support.emulator.emulated_site import Site
 
 MEANT = ["PutRolePolicy"]  # the policy has new statement IDs, and more read permissions than in early releases
 # Each host gets an Elastic IP of its own, because AWS replaces lost hosts. With a host per zone it has one.

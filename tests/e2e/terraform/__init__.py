@@ -1,0 +1,3 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""End-to-end tests of clusters that the Terraform module creates."""

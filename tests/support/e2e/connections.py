@@ -1,0 +1,26 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Wait for the client's long-lived connections before and after a failover."""
+
+from __future__ import annotations
+
+import time
+
+from lab.vpc.traffic import Traffic
+from plugins.module_utils._traffic.waiting import recovery_timeout
+from tests.support.e2e.pair_under_test import PairUnderTest
+
+LIMIT = 60.0  # seconds; generous: figures are the benchmark's business
+ALL = (22, 22)
+
+
+def wait_until_replicated(pair: PairUnderTest, traffic: Traffic) -> None:
+    traffic.wait_until_established(time.monotonic() + LIMIT)
+    pair.wait_replicated()
+
+
+def wait_until_recovered(traffic: Traffic, since: float) -> float:
+    """Wait until probes are answered again and every long connection had data; returns when the first answer came."""
+    flowing = traffic.wait_until_flowing(time.monotonic() + LIMIT, since=since)
+    traffic.wait_for_flows(time.monotonic() + recovery_timeout(flowing - since), since=flowing)
+    return flowing
