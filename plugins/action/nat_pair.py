@@ -16,12 +16,13 @@ import re
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, cast
 
 from ansible.module_utils.urls import open_url
 from ansible.plugins.action import ActionBase
 from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
 from ansible_collections.evernat.aws.plugins.action.role_settings import Validated, failure
+from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
 from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import discover
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Refused, execute, preview
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
@@ -161,7 +162,8 @@ class ActionModule(RoleSettings, AwsAction):
         if pair.vpc_id or pair.wanted["network"] or not named:
             return []
         try:
-            tables = self._apis["ec2"].with_deadline(REQUEST_TIMEOUT_SECONDS).route_tables({"route-table-id": named})
+            ec2 = cast(Ec2, self._apis["ec2"])
+            tables = ec2.with_deadline(REQUEST_TIMEOUT_SECONDS).route_tables({"route-table-id": named})
         except ApiError:
             return []
         found = [each["RouteTableId"] for each in tables]

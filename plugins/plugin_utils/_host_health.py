@@ -63,8 +63,8 @@ def evaluate(questions: Mapping[str, Any], answers: Mapping[str, CommandResult],
     warnings = [each for each in pair.get("troubles") or () if each["kind"] in WARNING_KINDS]
     verdict.unverified += [_with_fix(each, questions["host"]) for each in warnings]
     results = [*_status(questions, answers, pair), *_agents(questions, answers), *_others(questions, answers, pair)]
-    for has_passed, success, trouble in results:
-        (verdict.passed if has_passed else verdict.findings).append(success if has_passed else trouble)
+    for has_passed, success, failure in results:
+        (verdict.passed if has_passed else verdict.findings).append(success if has_passed else failure)
     verdict.unverified += _unverified(questions, answers, pair)
     return verdict
 

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
@@ -88,7 +88,7 @@ def cidrs_behind(
 def client_subnet_problem(
     subnet: Mapping[str, Any],
     route_tables: Sequence[AwsObject],
-    client_table_ids: Iterable[str],
+    client_table_ids: Collection[str],
     client_cidrs: Iterable[str],
 ) -> str:
     """Return an error message if the subnet is routed through the NAT but not covered by `client_cidrs`, or ''."""

@@ -50,7 +50,8 @@ def runs(
 
     `answers` holds the clients' measurements, in the order of `places`. `services` describes the cluster's egress IPs.
     """
-    affected, unaffected = [], []
+    affected: list[dict[str, Any]] = []
+    unaffected: list[dict[str, Any]] = []
     for place, answer in zip(places, answers):
         home, is_other = place["home"], place["home"] != fault["home"]
         run = {

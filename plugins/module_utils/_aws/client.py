@@ -242,19 +242,19 @@ class Ec2(Api):
         """Return one ENI. Raise ApiError (InvalidNetworkInterfaceID.NotFound) if it does not exist."""
         return self.retrying(lambda left: self.describe(interface_id, left))
 
-    def interfaces(self, filters: dict[str, Any]) -> list[dict[str, Any]]:
+    def interfaces(self, filters: Mapping[str, Any]) -> list[dict[str, Any]]:
         return self.retrying(lambda left: self._interfaces(filters, left))
 
-    def instances(self, filters: dict[str, Any]) -> list[dict[str, Any]]:
+    def instances(self, filters: Mapping[str, Any]) -> list[dict[str, Any]]:
         return instances_in({"Reservations": self.list_all("describe_instances", "Reservations", filters)})
 
-    def route_tables(self, filters: dict[str, Any]) -> list[dict[str, Any]]:
+    def route_tables(self, filters: Mapping[str, Any]) -> list[dict[str, Any]]:
         return self.list_all("describe_route_tables", "RouteTables", filters)
 
-    def security_groups(self, filters: dict[str, Any]) -> list[dict[str, Any]]:
+    def security_groups(self, filters: Mapping[str, Any]) -> list[dict[str, Any]]:
         return self.list_all("describe_security_groups", "SecurityGroups", filters)
 
-    def list_all(self, operation: str, name: str, filters: dict[str, Any], **more: Any) -> list[dict[str, Any]]:
+    def list_all(self, operation: str, name: str, filters: Mapping[str, Any], **more: Any) -> list[dict[str, Any]]:
         """Return all items under the key `name` of a Describe response. `more` holds extra call parameters."""
         return self.retrying(lambda left: self._read(operation, name, filters, left, **more))
 
@@ -285,11 +285,11 @@ class Ec2(Api):
             )
         )
 
-    def _interfaces(self, filters: dict[str, Any], timeout: float) -> list[dict[str, Any]]:
+    def _interfaces(self, filters: Mapping[str, Any], timeout: float) -> list[dict[str, Any]]:
         return self._read("describe_network_interfaces", "NetworkInterfaces", filters, timeout)
 
     def _read(
-        self, operation: str, name: str, filters: dict[str, Any], timeout: float, **more: Any
+        self, operation: str, name: str, filters: Mapping[str, Any], timeout: float, **more: Any
     ) -> list[dict[str, Any]]:
         """Make one Describe call and return the items under the key `name`."""
         return list(self.request_once(operation, timeout, **describe_parameters(operation, filters), **more)[name])

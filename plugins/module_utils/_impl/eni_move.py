@@ -38,7 +38,10 @@ class Module(Protocol):
     """The part of AnsibleAWSModule that this module uses."""
 
     check_mode: bool
-    params: dict[str, Any]
+
+    @property
+    def params(self) -> dict[str, Any]:
+        """The validated options."""
 
     def warn(self, warning: str) -> None:
         """Show a warning to the user."""

@@ -104,7 +104,7 @@ def _security_group_gaps(pair: Pair) -> Iterator[str]:
     groups = [each for each in pair.vpc["groups"] if each["GroupId"] in used]
     for direction in ("from", "to"):
         rules = firewalls.rules(groups, egress=direction == "to", version=6)
-        allowed = [rule.cidr for rule in rules if rule.cidr and rule.protocol == firewalls.EVERY_PROTOCOL]
+        allowed = [IPv6Network(rule.cidr) for rule in rules if rule.cidr and rule.protocol == firewalls.EVERY_PROTOCOL]
         for cidr in nat64_vpc.ipv6_cidrs(pair.nat64_subnets(pair.route_table_ids)):
             if not any(map(IPv6Network(cidr).subnet_of, allowed)):
                 yield f"the NAT ENI's security group does not allow all traffic {direction} the NAT64 clients {cidr}"

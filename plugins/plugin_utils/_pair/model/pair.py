@@ -183,8 +183,9 @@ class Pair(ABC):
             "untracked_flows": self.wanted["untracked_flows"],
             "nat64": self.has_nat64,
         }
-        found = (self.found[kind] for kind in ("instances", "tables", "groups"))
-        pair = pair_info.describe_with_troubles([*self.interfaces], *found, expected)
+        instances, tables, groups = (self.found[kind] for kind in ("instances", "tables", "groups"))
+        interfaces = [dict(each) for each in self.interfaces]
+        pair = pair_info.describe_with_troubles(interfaces, instances, tables, groups, expected)
         reachability = reachability_problems(
             self.network,
             list(dict.fromkeys(each["SubnetId"] for each in self.interfaces)),

@@ -10,7 +10,7 @@ module_utils/_aws/vpc_info.py. No I/O. PRIVATE to the collection.
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import firewalls, routes
@@ -48,7 +48,8 @@ def problems(
     served_cidrs: the client CIDRs that already use the cluster.
     host_subnet_ids: the subnets of the NAT instances' primary ENIs.
     """
-    errors, warnings = [], []
+    errors: list[str] = []
+    warnings: list[str] = []
     cluster_subnets = list(dict.fromkeys([*subnet_ids, *host_subnet_ids]))
     for subnet_id in (each for each in cluster_subnets if each in subnet_ids or is_public(network, each)):
         blocked, is_certain = block_public_access(network, subnet_id)
@@ -107,7 +108,7 @@ def _format_gaps(gaps: Iterable[firewalls.BlockedTraffic]) -> str:
 def return_route_problem(network: VpcInfo, subnet_id: str, client_cidr: str) -> str:
     """Return a message if a NAT in this subnet has no return route to clients outside the VPC."""
     client, table = Cidr(client_cidr), _table(network, subnet_id)
-    vpc = next(iter(network["vpcs"]), {})
+    vpc: Mapping[str, Any] = next(iter(network["vpcs"]), {})
     own = [Cidr(each["cidr_block"]) for each in vpc.get("cidr_block_association_set") or [] if each.get("cidr_block")]
     if not own or table is UNKNOWN_TABLE or any(client.overlaps(cidr) for cidr in own):
         return ""
@@ -116,10 +117,11 @@ def return_route_problem(network: VpcInfo, subnet_id: str, client_cidr: str) -> 
 
 
 def subnets_behind(
-    network: VpcInfo, subnet_ids: Iterable[str], table_ids: Iterable[str], client_cidrs: Sequence[str]
+    network: VpcInfo, subnet_ids: Collection[str], table_ids: Collection[str], client_cidrs: Sequence[str]
 ) -> tuple[list[str], list[str]]:
     """Return the subnets that use these route tables as (clients, others), excluding the cluster's `subnet_ids`."""
-    clients, others = [], []
+    clients: list[str] = []
+    others: list[str] = []
     for subnet in network["subnets"]:
         is_behind = table_of(subnet["subnet_id"], network["route_tables"]).get("id") in table_ids
         if is_behind and subnet.get("cidr_block") and subnet["subnet_id"] not in subnet_ids:

@@ -164,7 +164,7 @@ def discover(options: Mapping[str, Any], apis: Mapping[str, Any]) -> TeardownSco
         for kind, operation in getattr(each, "TAGGED", {}).items()
     }
     own = ec2.concurrently({kind: partial(tagged, operation, kind) for kind, operation in operations.items()})
-    iam = {}
+    iam: dict[str, Any] = {}
     if not options["only_trial"]:
         _steps, others = execute(find_resources(name), apis)
         own[PRIMARY_ENIS_KEY] = others.pop(RETAINED_ENIS_KEY)

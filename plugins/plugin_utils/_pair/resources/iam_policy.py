@@ -46,14 +46,13 @@ class Resources(NamedTuple):
 
     def as_arns(self, prefix: str) -> Resources:
         """Return a copy with ARNs instead of IDs. `prefix` is "arn:PARTITION:ec2:REGION:ACCOUNT:"."""
-        kinds = {
-            f"{prefix}network-interface/": self.interfaces,
-            f"{prefix}elastic-ip/": self.elastic_ips,
-            f"{prefix}route-table/": self.route_tables,
-            f"{prefix.replace(':ec2:', ':autoscaling:')}autoScalingGroup:*:autoScalingGroupName/": self.groups,
-        }
+        group_prefix = f"{prefix.replace(':ec2:', ':autoscaling:')}autoScalingGroup:*:autoScalingGroupName/"
         return Resources(
-            *([f"{kind}{each}" for each in sorted(ids)] for kind, ids in kinds.items()), f"{prefix}instance/*"
+            interfaces=[f"{prefix}network-interface/{each}" for each in sorted(self.interfaces)],
+            elastic_ips=[f"{prefix}elastic-ip/{each}" for each in sorted(self.elastic_ips)],
+            route_tables=[f"{prefix}route-table/{each}" for each in sorted(self.route_tables)],
+            groups=[f"{group_prefix}{each}" for each in sorted(self.groups)],
+            instances=f"{prefix}instance/*",
         )
 
 

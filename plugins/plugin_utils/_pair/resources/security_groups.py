@@ -215,7 +215,8 @@ def merged_cidrs(cidrs: Sequence[str], limit: int) -> list[str]:
     """Return the CIDRs, merging adjacent ones if there are more than `limit`."""
     if len(set(cidrs)) <= int(limit):
         return list(cidrs)
-    return [str(cidr) for cidr in ipaddress.collapse_addresses(map(ipaddress.ip_network, cidrs))]
+    networks: list[Any] = [ipaddress.ip_network(cidr) for cidr in cidrs]  # all of one IP version
+    return [str(cidr) for cidr in ipaddress.collapse_addresses(networks)]
 
 
 # --- creating and updating
