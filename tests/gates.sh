@@ -5,8 +5,9 @@
 # tests/gates.sh lint     reuse, ruff, mypy, shellcheck, import-linter, ansible-lint (profile production)
 # tests/gates.sh docs     the module and role docsite, antsibull-changelog, antsibull-docs, galaxy-importer
 # tests/gates.sh sanity   ansible-test sanity, on every available Python
-# tests/gates.sh units    ansible-test units, on the oldest available Python; `tests/run python` covers the default one
-# tests/gates.sh cores    for each other supported ansible-core: version-dependent sanity and unit tests, and playbooks against the emulator
+# tests/gates.sh units    ansible-test units; with --subset ci, only the tests of modules and module_utils
+# tests/gates.sh cores    version-dependent sanity and unit tests, and playbooks against the emulator, for the oldest and the newest supported
+#                         ansible-core; with --subset all, for each one
 #
 # ansible-test and ansible-lint require the path ansible_collections/NAMESPACE/NAME, so they run on a copy of the shipped files
 # (plus the unit tests for ansible-test), next to amazon.aws. Each gate has its own HOME, which caches ansible-test's virtualenvs.
@@ -18,11 +19,13 @@ cd "$(dirname "$0")/.."
 CORES="2.18 2.19 2.20 2.21 2.22"
 # Tests that depend on ansible-core. Other sanity tests only read our files, and the agents do not use it, so those run once.
 UNITS_OF_CORE=tests/unit/plugins/
-ASKS_CORE=(--test ansible-doc --test compile --test import --test runtime-metadata --test validate-modules)
+SANITY_OF_CORE=(--test ansible-doc --test compile --test import --test runtime-metadata --test validate-modules)
 # Create, reapply and remove a cluster of each topology. The oldest ansible-core uses the `ansible` release with amazon.aws 11.3.0.
 USES_AMAZON=(tests/emulator/ansible/test_lifecycle.py tests/emulator/ansible/test_services.py)
 OLDEST_BUNDLE=14.0.0
-OF_ANSIBLE_TEST=(tests/unit tests/sanity tests/config.yml)
+UNITS_OF_TARGET=(tests/unit/plugins/modules/ tests/unit/plugins/module_utils/)
+SANITY_TESTS=(tests/unit tests/sanity tests/config.yml)
+UNIT_TESTS=("${SANITY_TESTS[@]}" tests/__init__.py tests/conftest.py tests/support lab/__init__.py)
 
 # make_tree [PATH...]: copy the shipped files and each PATH into a temporary collection tree.
 make_tree() {
@@ -45,7 +48,7 @@ put_get_pip() {
   requirements=$("$VENV/bin/python" -c 'import ansible_test; print(list(ansible_test.__path__)[0])')/_internal/python_requirements.py
   mkdir -p "$HOME/.ansible/test/cache"
   versions=$(grep -oP "pip='\K[0-9.]+" "$requirements" | sort -u)
-  [ -n "$versions" ] || die "no pip version found in $requirements: ansible-test has changed, look into put_get_pip of tests/gates.sh."
+  [ -n "$versions" ] || die "no pip version found in $requirements: ansible-test has changed. Update put_get_pip in tests/gates.sh."
   for version in $versions; do
     printf 'import ensurepip\n\nensurepip.bootstrap()\n' >"$HOME/.ansible/test/cache/get_pip_${version//./_}.py"
   done
@@ -72,7 +75,7 @@ oldest_python() {
   this_python
 }
 
-say_licences() { "$VENV/bin/reuse" lint --lines && echo "every file says whose it is and under which licence"; }
+check_licenses() { "$VENV/bin/reuse" lint --lines && echo "every file has a copyright notice and a license"; }
 
 # Run Galaxy's upload checks. The importer always exits with 0, so treat any warning as an error. The lint gate runs ansible-lint.
 import_to_galaxy() {
@@ -89,7 +92,7 @@ EOF
   (cd "$tree" && GALAXY_IMPORTER_CONFIG=$tree/importer.cfg PYTHONPATH=$VENV/collections \
     "$VENV/bin/python" -m galaxy_importer.main evernat-aws-*.tar.gz) >"$tree/importer.log" 2>&1 || true
   if grep -q '^Importer processing completed successfully' "$tree/importer.log" && ! grep -qE '^(WARNING|ERROR|CRITICAL)' "$tree/importer.log"; then
-    echo "accepted, nothing to remark"
+    echo "accepted without warnings"
   else
     cat "$tree/importer.log"
     return 1
@@ -102,15 +105,24 @@ check() {
   "${@:2}" || failed+=("$1")
 }
 
+# check_types CHECKOUT: run mypy on all Python source outside tests/. Each part gets the import paths that it has at run time.
+check_types() {
+  local checkout=$1 others
+  mapfile -t others < <(git -C "$checkout" ls-files '*.py' ':!tests' ':!plugins' ':!agent' ':!terraform/host')
+  check mypy-plugins run_mypy plugins "$tree" "$tree" --package ansible_collections.evernat.aws.plugins
+  check mypy-agent run_mypy agent "$checkout" agent:plugins/module_utils agent
+  check mypy-terraform run_mypy terraform "$checkout" "terraform/host:agent:plugins/module_utils:plugins:$tree" terraform/host
+  check mypy-others run_mypy others "$checkout" "$tree" "${others[@]}"
+}
+
+# run_mypy CACHE DIRECTORY MYPYPATH ARGUMENT...
+run_mypy() { (cd "$2" && MYPYPATH=$3 "$VENV/bin/mypy" --config-file "$EVERNAT_ROOT/mypy.ini" --cache-dir "$VENV/mypy/$1" "${@:4}"); }
+
 gate_lint() {
   need_packages shellcheck
-  local scripts agent=agent/evernat
-  check reuse say_licences
+  local scripts
+  check reuse check_licenses
   check ruff "$VENV/bin/ruff" check --no-cache --output-format concise .
-  check mypy "$VENV/bin/mypy" --cache-dir "$VENV/mypy/controller" plugins/module_utils lab release
-  # On a node, _evernat_core is a top-level package beside evernat.
-  check mypy-agent env "MYPYPATH=plugins/module_utils:agent" "$VENV/bin/mypy" --cache-dir "$VENV/mypy/hosts" "$agent"
-  check mypy-terraform env "MYPYPATH=terraform/host:agent:plugins/module_utils" "$VENV/bin/mypy" --cache-dir "$VENV/mypy/terraform" terraform/host
   scripts=$(git ls-files ':!*.j2' | while IFS= read -r file; do
     if [ -f "$file" ] && head -n 1 "$file" | grep -Eq '^#!.*(bash|/sh)( |$)'; then echo "$file"; fi
   done)
@@ -118,6 +130,7 @@ gate_lint() {
   check shellcheck shellcheck -x $scripts
   local checkout=$PWD # has the lab, which is not shipped
   make_tree
+  check_types "$checkout"
   check import-linter env "PYTHONPATH=agent:$tree:$checkout" "$VENV/bin/lint-imports" --no-cache
   check ansible-lint "$VENV/bin/ansible-lint" --offline --strict --nocolor
 }
@@ -132,16 +145,29 @@ gate_docs() {
 
 gate_sanity() {
   find_pythons "$HOME"
-  make_tree "${OF_ANSIBLE_TEST[@]}"
+  make_tree "${SANITY_TESTS[@]}"
   put_get_pip
   "$VENV/bin/ansible-test" sanity --color no
 }
 
+# ansible_test_units PYTHON PATH...: run the unit tests, and fail unless each phase of the paths has run tests.
+# ansible-test itself exits with 0 if pytest collects nothing, which is also the result when its workers crash during collection.
+ansible_test_units() {
+  local python=$1
+  shift
+  ansible-test units --color no --venv --python "$python" "$@" && "$VENV/bin/python" "$EVERNAT_ROOT/tests/support/unit_phases.py" "$python" "$@"
+}
+
+# Modules and module_utils run on the instances too, so they get the oldest Python. With --subset ci, they are all that runs: the suite
+# `unit` has the same tests, without ansible-test's import hook.
 gate_units() {
+  local oldest
   find_pythons "$HOME"
-  make_tree "${OF_ANSIBLE_TEST[@]}"
+  make_tree "${UNIT_TESTS[@]}"
   put_get_pip
-  "$VENV/bin/ansible-test" units --color no --venv --python "$(oldest_python)"
+  oldest=$(oldest_python)
+  check "modules and module_utils" ansible_test_units "$oldest" "${UNITS_OF_TARGET[@]}"
+  [ "$subset" = ci ] || check controller ansible_test_units "$(this_python)" "${UNITS_OF_TARGET[@]/#/--exclude=}"
 }
 
 # Print the Python versions that an ansible-core series supports, newest first.
@@ -158,9 +184,10 @@ gate_cores() {
   local line python own missing=()
   own=$("$VENV/bin/python" -c 'import ansible.release; print(ansible.release.__version__.rpartition(".")[0])')
   find_pythons "$HOME"
-  make_tree "${OF_ANSIBLE_TEST[@]}"
+  make_tree "${UNIT_TESTS[@]}"
   for line in $CORES; do
     [ "$line" != "$own" ] || continue
+    [ "$subset" = all ] || [ "$line" = "${CORES%% *}" ] || [ "$line" = "${CORES##* }" ] || continue
     for python in $(pythons_of "$line") none; do
       if command -v "python$python" >/dev/null && "python$python" -c 'import ensurepip' 2>/dev/null; then break; fi
     done
@@ -170,19 +197,19 @@ gate_cores() {
       [ "$line" != "${CORES%% *}" ] || ANSIBLE_BUNDLE=$OLDEST_BUNDLE
       ANSIBLE_CORE=$line PYTHON=$(command -v "python$python") bootstrap tests
       ln -sfn "$VENV/collections/ansible_collections/amazon" "$tree/ansible_collections/amazon"
-      put_get_pip && ansible-test sanity --color no "${ASKS_CORE[@]}" &&
-        ansible-test units --color no --venv --python "$python" "$UNITS_OF_CORE" &&
+      put_get_pip && ansible-test sanity --color no "${SANITY_OF_CORE[@]}" &&
+        ansible_test_units "$python" "$UNITS_OF_CORE" &&
         cd "$EVERNAT_ROOT" && "$VENV/bin/python" -m pytest -q -p no:cacheprovider "${USES_AMAZON[@]}"
     ) || return
   done
-  [ ${#missing[@]} -eq 0 ] || die "left out: ansible-core ${missing[*]}. No Python is here that they run on: install python$(pythons_of "${missing[-1]}" | cut -d ' ' -f 1)."
+  [ ${#missing[@]} -eq 0 ] || die "skipped ansible-core ${missing[*]}, because no installed Python supports it. Install python$(pythons_of "${missing[-1]}" | cut -d ' ' -f 1)."
 }
 
-case "${1:-}" in
+case "$*" in
   lint | docs) bootstrap tools ;;
-  sanity | units | cores) bootstrap tests ;;
-  *) die "usage: tests/gates.sh lint|docs|sanity|units|cores" ;;
+  sanity | units | "units --subset ci" | cores | "cores --subset all") bootstrap tests ;;
+  *) die "usage: tests/gates.sh lint | docs | sanity | units [--subset ci] | cores [--subset all]" ;;
 esac
-gate=$1 failed=()
+gate=$1 subset=${3:-} failed=()
 "gate_$gate"
 [ ${#failed[@]} -eq 0 ] || die "$gate failed: ${failed[*]}"
