@@ -41,8 +41,17 @@ def _bound(host: str, port: int) -> socket.socket:
 
 class _Handler(MotoRequestHandler):
     protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True  # or a response's body can wait 40 ms for the delayed ACK of its headers
+    disable_nagle_algorithm = True  # or the end of a response can wait 40 ms for a delayed ACK
+    # Send the headers and the body together. On a busy machine, the AWS SDK for Go can close the connection between
+    # them and repeat the call, which fails if the call creates something.
+    wbufsize = 1 << 20
     server: Listener
+
+    def handle_expect_100(self) -> bool:
+        """Send "100 Continue" at once, because the client waits for it."""
+        super().handle_expect_100()
+        self.wfile.flush()
+        return True
 
     def log_request(self, code: Any = "-", size: Any = "-") -> None:
         """The call log is elsewhere."""
