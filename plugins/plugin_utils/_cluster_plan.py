@@ -83,7 +83,7 @@ def _second_addresses(nodes: Sequence[Settings]) -> list[str]:
 
 
 def _dry_runs(resources: list[dict[str, Any]], host: str) -> list[dict[str, Any]]:
-    """List the dry runs for a node: attach and detach, and the drift check's reads and repairs.
+    """List the dry runs for a node: the calls of a failover, and the drift check's reads and repairs.
 
     They use the agent's own EC2 client, so credentials, endpoint and permissions are the same as in a failover.
     """

@@ -97,7 +97,9 @@ def _node_role(pair: Mapping[str, Any], host: str) -> str:
 
 def _agents(questions: Mapping[str, Any], answers: Mapping[str, CommandResult]) -> CheckResults:
     """Evaluate the agents' dry runs. With several egress IPs, report only the first failure."""
-    for what, operation in (("move", "attach and detach the ENI"), ("check", "check the ENI in EC2")):
+    moves_elastic_ip = any(agent.get("agent") == "eip" for agent in questions.get("agents", ()))
+    failover = "move the Elastic IP and its routes" if moves_elastic_ip else "attach and detach the ENI"
+    for what, operation in (("move", failover), ("check", "check the ENI in EC2")):
         dry_runs = [answers[agent["instance"]] for agent in questions.get("agents", ()) if agent["what"] == what]
         failed = next((answer for answer in dry_runs if answer["rc"] != 0), None)
         if dry_runs:

@@ -391,7 +391,7 @@ argument_specs:
     short_description: Verify a running cluster
     description:
       - Changes nothing. It fails for each problem that C(evernat status) shows on this instance.
-      - It also asks EC2, as a dry run, whether this instance may attach and detach the NAT ENI, and whether it may read what the instances check in
+      - It also asks EC2, as a dry run, whether this instance may make the calls of a failover, and whether it may read what the instances check in
         AWS.
       - It verifies that the internet sees the Elastic IP, and compares the loaded rules, routes and sysctl settings with their files.
       - It takes the variables of C(main).

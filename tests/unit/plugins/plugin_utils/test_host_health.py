@@ -55,6 +55,12 @@ def judged(**answers: Any) -> Verdict:
     return evaluate(QUESTIONS, {**SOUND, **answers}, ["nat-b"])
 
 
+def test_a_denied_dry_run_names_the_calls_of_elastic_ip_failover() -> None:
+    questions = {**QUESTIONS, "agents": [{"what": "move", "agent": "eip", "instance": "eip-nat-a"}]}
+    verdict = evaluate(questions, {**SOUND, "eip-nat-a": answer(rc=1, stderr="denied")}, [])
+    assert verdict.findings == ["is not permitted or not able to move the Elastic IP and its routes: denied"]
+
+
 def test_a_sound_host_has_no_findings() -> None:
     assert judged() == Verdict(
         passed=[
