@@ -24,6 +24,7 @@ from tests.support.snapshots.hosts import written
 from tests.support.snapshots.inventories import ROOT
 from tests.support.snapshots.modules import called
 from tests.support.snapshots.scenes import SCENES, WRITTEN
+from tests.support.snapshots.variants import BASES
 
 Notes = Callable[[str], list[Any]]
 DERIVED = {"cluster_egress_url", "cluster_switchover_service", "cluster_replication"}  # scenes set what they come from
@@ -95,6 +96,11 @@ def _judge(playbook: str, notes: Notes) -> None:
     *errors, end = notes(playbook)[-1].splitlines()
     code = SCENES[playbook].exit_code
     assert (end, bool(errors)) == (f"It ended with {code}.", bool(code))
+
+
+def test_each_base_is_written_before_its_variants() -> None:
+    order = [*(f"host-{name}" for name in WRITTEN), *(f"playbook-{name}" for name in SCENES)]
+    assert [name for name, base in BASES.items() if base in BASES or order.index(base) > order.index(name)] == []
 
 
 def test_no_file_is_left_of_something_that_is_no_longer_asked() -> None:

@@ -10,13 +10,17 @@ import os
 import pytest
 
 from lab import ROOT
+from tests.support.snapshots.variants import BASES, differences
 
 HERE = ROOT / "tests/snapshots"
 
 
 def compare(name: str, text: str) -> None:
-    """Fail with a unified diff if the text differs from NAME.txt."""
+    """Fail with a unified diff if the text differs from NAME.txt. A variant is stored as NAME.diff instead."""
     file = HERE / f"{name}.txt"
+    if name in BASES:
+        base = HERE / f"{BASES[name]}.txt"
+        file, text = file.with_suffix(".diff"), f"--- {base.name}\n{differences(base.read_text(), text)}"
     if os.environ.get("EXPECTED_WRITE"):
         file.write_text(text)
     expected = file.read_text() if file.exists() else ""
@@ -27,4 +31,4 @@ def compare(name: str, text: str) -> None:
 
 def files(pattern: str) -> set[str]:
     """Return the names of the matching expected files, in the form that `compare` takes."""
-    return {file.stem for file in HERE.glob(f"{pattern}.txt")}
+    return {file.stem for file in HERE.glob(pattern) if file.suffix in (".txt", ".diff")}
