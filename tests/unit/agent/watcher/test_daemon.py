@@ -12,7 +12,7 @@ import socket
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
-from unittest.mock import Mock
+from unittest.mock import MagicMock, Mock
 
 import pytest
 
@@ -180,6 +180,7 @@ def test_the_daemon_holds_the_lock_and_nothing_of_its_caller(
             test.recv(1)  # until the test is over
 
     monkeypatch.setattr(Watcher, "run", tell_and_wait)
+    monkeypatch.setattr("evernat.watcher.identity_keeper.running", MagicMock())  # its thread opens a socket at times
     environ = {f"OCF_RESKEY_{name}": value for name, value in LEAST.items()}
     with socket.socket(socket.AF_UNIX) as listener:
         listener.bind(address)
