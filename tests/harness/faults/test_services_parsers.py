@@ -150,7 +150,7 @@ def test_the_command_builds_a_pair_with_services(
     def build(name: str, variant: str, release: str, extra_vars: list[str], profile: object, zones: int) -> None:
         raise LabError(f"no room for {name} with {zones} hosts and {extra_vars}")
 
-    monkeypatch.setattr(runner.services.stage, "build", build)
+    monkeypatch.setattr(runner.services_stage, "build", build)
     monkeypatch.setattr(runner.os, "geteuid", lambda: 0)
     monkeypatch.setattr(runner.signal, "signal", lambda number, handler: None)
     options = ["-e", "router_fast_path=true", "--name", "tests", "--out", str(tmp_path)]

@@ -38,7 +38,7 @@ IPV6_ONLY = (
 
 
 @pytest.fixture(autouse=True)
-def _turn_on(_keep_off_this_machine: None) -> None:
+def _turn_on(keep_off_this_machine: None) -> None:
     Path(nat64.INTERFACES_FILE).write_text(f"{ENI} {PEER}\n")
     os.utime(nat64.INTERFACES_FILE, (0, 0))
 
