@@ -24,10 +24,11 @@ class ClusterState:
     watchers: int
     failures: tuple[str, ...]
     doomed: tuple[str, ...] = ()  # host names that are to be fenced: that goes on though they are back
+    eip_on: tuple[str, ...] = ()  # the active node of each Elastic IP
 
     def is_sound(self) -> bool:
-        """Both hosts are members to stay, each with its watcher, one has the ENI, and nothing failed."""
-        is_whole = len(self.online) == 2 and len(self.eni_on) == 1 and self.watchers == 2
+        """Return whether both nodes are members and run a watcher, one is active, and none failed."""
+        is_whole = len(self.online) == 2 and len(self.eni_on + self.eip_on) == 1 and self.watchers == 2
         return is_whole and not self.failures and not self.doomed
 
 
@@ -90,6 +91,7 @@ def parse(report: ET.Element) -> ClusterState:
         len(active("watch")),
         tuple(f"{item.get('op_key')}: {item.get('exitreason')}" for item in report.findall("./failures/failure")),
         tuple(str(event.get("target")) for event in report.findall("./fence_history/fence_event[@status='pending']")),
+        tuple(active("eip")),
     )
 
 

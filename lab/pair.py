@@ -26,6 +26,8 @@ CLEANUP_LIMIT = 20.0  # seconds; while the hosts come together again nobody answ
 class Pair:
     """Two hosts by the ids of their instances. Times are seconds. Errors: HostError, LabError, PlaybookFailed."""
 
+    forget = "--cleanup"  # the option of crm_resource that clears a failure
+
     def __init__(self, lab: Lab) -> None:
         self.lab = lab
 
@@ -112,7 +114,7 @@ class Pair:
             self.lab.start_stopped()  # a fencing that was under way may end only now
             states = self._states()
             if all(len(state.online) == 2 for state in states) and states[0].failures:
-                self.run(self.lab.pair()[0], "crm_resource", "--cleanup", timeout=CLEANUP_LIMIT, check=False)
+                self.run(self.lab.pair()[0], "crm_resource", self.forget, timeout=CLEANUP_LIMIT, check=False)
             return self._is_sound(states)
 
         wait_for("the pair is sound again", Stays(is_sound, SOUND_FOR), RESTORE_LIMIT, self._told)

@@ -20,6 +20,8 @@ MARKERS = (
     "root: needs root, for namespaces, mounts and cgroups",
     "ci: runs in CI. This is the default, except in SLOW_DIRECTORIES",
     "slow: does not run in CI. CONTRIBUTING.md lists the changes that call for it",
+    "on_request: does not run in the suites either. Select it with -m on_request",
+    "topologies(*names): the topologies of the shared cluster on which a test runs",
 )
 ROOT_DIRECTORIES = ("netns", "e2e", "kernel")
 SLOW_DIRECTORIES = ("e2e", "kernel", "harness/lab")
@@ -50,7 +52,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
         if _is_in(item, ROOT_DIRECTORIES):
             item.add_marker("root")
-        if not (item.get_closest_marker("ci") or item.get_closest_marker("slow")):
+        if not any(map(item.get_closest_marker, ("ci", "slow", "on_request"))):
             item.add_marker("slow" if _is_in(item, SLOW_DIRECTORIES) else "ci")
 
 

@@ -66,7 +66,7 @@ def lose_a_host(services: Services, number: int) -> Run:
         lost = lab.pair()[number % len(lab.pair())]
     else:
         services.wait_settled()
-        lost = lab.holder()
+        lost = services.pair.holder
     name, seconds = services.pair.name(lost), 0.0
 
     def lose() -> None:

@@ -11,12 +11,14 @@ import pytest
 from lab.benchmark.replacements import lose_a_host, terminate
 from lab.services import Services
 from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.topologies import BOTH
 
 LOOKS_SECONDS = 10.0  # in which the group has looked at its instance several times
 OUTDATED = "would be replaced with outdated settings"
 
 
 @pytest.mark.ci
+@BOTH
 def test_a_terminated_host_comes_back_under_traffic(pair: PairUnderTest) -> None:
     seen = lose_a_host(Services(pair), 1)
     assert (seen.survived, seen.addresses_kept) == (seen.connections, True)
@@ -24,11 +26,12 @@ def test_a_terminated_host_comes_back_under_traffic(pair: PairUnderTest) -> None
     assert not again.changed_tasks()
 
 
+@BOTH
 def test_all_hosts_are_terminated_and_the_nat_comes_back(pair: PairUnderTest) -> None:
-    address = pair.lab.elastic_ip()
+    address = pair.elastic_ip()
     terminate(Services(pair), pair.lab.pair())
     pair.wait_sound()
-    assert pair.lab.elastic_ip() == address
+    assert pair.elastic_ip() == address
     with pair.traffic() as traffic:
         assert traffic.stop().egress_addresses() == [address]
 

@@ -13,6 +13,9 @@ from lab.vpc.traffic import TrafficError
 from plugins.module_utils._traffic.waiting import recovery_timeout
 from tests.support.e2e.connections import ALL, LIMIT, wait_until_recovered, wait_until_replicated
 from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.topologies import BOTH
+
+pytestmark = BOTH
 
 
 def test_a_power_cut_costs_no_connection(pair: PairUnderTest) -> None:
@@ -36,7 +39,7 @@ def test_a_planned_switchover_there_and_back_costs_no_connection(pair: PairUnder
         wait_until_replicated(pair, traffic)
         flowing = 0.0
         for to in (second, first):
-            asked = pair.lab.switch_over(to, time.monotonic() + LIMIT)
+            asked = pair.switch_over(to)
             flowing = wait_until_recovered(traffic, asked)
         record = traffic.stop()
     assert moves == [second, first]
@@ -51,7 +54,7 @@ def test_without_a_replica_the_move_is_made_and_the_record_says_what_died(pair: 
         pair.run(instance_id, "systemctl", "stop", "conntrackd")
     try:
         with pair.moves() as moves, pair.traffic() as traffic:
-            asked = pair.lab.switch_over(pair.lab.peer(before), time.monotonic() + LIMIT)
+            asked = pair.switch_over(pair.lab.peer(before))
             flowing = traffic.wait_until_flowing(time.monotonic() + LIMIT, since=asked)
             with pytest.raises(TrafficError, match=r"no data on .*bulk"):
                 traffic.wait_for_flows(time.monotonic() + recovery_timeout(0), since=flowing)

@@ -12,6 +12,9 @@ import pytest
 from lab.benchmark import starts
 from lab.benchmark.runs import POWER_CUT, SWITCHOVER
 from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.topologies import ENI_ONLY
+
+pytestmark = ENI_ONLY
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import re
 import select
 import socket
 import time
@@ -14,11 +13,13 @@ from contextlib import contextmanager
 import pytest
 
 from lab import netns
-from lab.account import FLOATING_ADDRESS
 from lab.vpc import icmp
 from lab.vpc.fabric import SERVER_ADDRESSES
 from plugins.module_utils._traffic.protocol import ECHO_PORT
 from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.topologies import BOTH
+
+pytestmark = BOTH
 
 STRANGER = SERVER_ADDRESSES[1]
 PORTS = (22, 2224, 3780, 5405, 40000)  # ssh, Pacemaker's remote, the replication, the ring, where a connection could be
@@ -65,22 +66,17 @@ def is_silent(namespace: str, kind: socket.SocketKind, address: str, port: int) 
     return False
 
 
-def dropped(pair: PairUnderTest) -> int:
-    """Packets to the interface's address that the holder's own rules have dropped."""
-    listing = pair.run(pair.holder, "iptables", "--table=filter", "-nvxL", "evernat-input")
-    (count,) = re.findall(rf"^ *(\d+) +\d+ +DROP .*{re.escape(FLOATING_ADDRESS)} *$", listing, re.MULTILINE)
-    return int(count)
-
-
 @pytest.mark.parametrize("kind", [socket.SOCK_STREAM, socket.SOCK_DGRAM], ids=["tcp", "udp"])
 def test_what_comes_unasked_reaches_neither_hosts_nor_clients(pair: PairUnderTest, kind: socket.SocketKind) -> None:
     lab = pair.lab
-    before = dropped(pair)
-    with packets_from(lab.fabric.namespace("client"), STRANGER) as caught:
+    with (
+        packets_from(lab.fabric.namespace(pair.holder), STRANGER) as arrived,
+        packets_from(lab.fabric.namespace("client"), STRANGER) as caught,
+    ):
         for port in PORTS:
-            assert is_silent(lab.fabric.internet_netns, kind, lab.elastic_ip(), port)
+            assert is_silent(lab.fabric.internet_netns, kind, pair.elastic_ip(), port)
     assert caught == []
-    assert dropped(pair) - before >= len(PORTS), "not all came as far as the host"
+    assert len(arrived) >= len(PORTS), "not all packets have reached the active node"
 
 
 def test_path_mtu_discovery_reaches_the_client(pair: PairUnderTest) -> None:
@@ -96,9 +92,9 @@ def test_path_mtu_discovery_reaches_the_client(pair: PairUnderTest) -> None:
         client.send(b"?")
         port = int(client.recv(100).rpartition(b":")[2])  # as the server saw it
         assert client.getsockopt(socket.IPPROTO_IP, IP_MTU) == 1500
-        flow = icmp.Packet((FLOATING_ADDRESS, port), (SERVER_ADDRESSES[0], ECHO_PORT), socket.IPPROTO_UDP)
+        flow = icmp.Packet((pair.nat_address(), port), (SERVER_ADDRESSES[0], ECHO_PORT), socket.IPPROTO_UDP)
         icmp.send(
-            lab.fabric.internet_netns, lab.elastic_ip(), icmp.unreachable(icmp.FRAGMENTATION_NEEDED, flow, mtu=1280)
+            lab.fabric.internet_netns, pair.elastic_ip(), icmp.unreachable(icmp.FRAGMENTATION_NEEDED, flow, mtu=1280)
         )
         deadline = time.monotonic() + ANSWER_SECONDS
         while client.getsockopt(socket.IPPROTO_IP, IP_MTU) != 1280:

@@ -16,9 +16,9 @@ from tests.support.e2e.pair_under_test import PairUnderTest, lent
 from tests.support.e2e.problems import DEAF, missing_route, on_standby
 
 SEEN_SECONDS = 60.0
-CHECK = "crm_resource --resource watch --set-parameter check_interval --parameter-value {}"
+CHECK = "crm_resource --resource {} --set-parameter check_interval --parameter-value {}"
 # Pacemaker forgets a failure after a minute, and a playbook may take longer until it asks.
-FORGET = "crm_resource --resource watch --meta --set-parameter failure-timeout --parameter-value {}s"
+FORGET = "crm_resource --resource {} --meta --set-parameter failure-timeout --parameter-value {}s"
 
 
 @contextmanager
@@ -45,25 +45,26 @@ ON_HOSTS: dict[str, tuple[Callable[[PairUnderTest], AbstractContextManager[Any]]
     "barred=0 on a standby": (
         on_standby(f"iptables --append {DEAF}", f"iptables --delete {DEAF}"),
         "unguarded",
-        "is 0: in a network partition, it would take the floating ENI from",
+        "is 0: in a network partition, it would take the Elastic IP of nat-a from",
     ),
     "a fail-count": (
         on_standby(
-            'crm_resource --resource watch --fail --node "$(crm_node --name)"',
-            "crm_resource --resource watch-clone --cleanup",
+            'crm_resource --resource $watcher --fail --node "$(crm_node --name)"',
+            "crm_resource --resource $watcher-clone --cleanup",
         ),
         "failed",
-        ": watch asyncmon",
+        ": watch-nat-a asyncmon",
     ),
     "a ban": (
         on_standby(
-            'crm_resource --resource eni --ban --node "$(crm_node --name)"', "crm_resource --resource eni --clear"
+            'crm_resource --resource $resource --ban --node "$(crm_node --name)"',
+            "crm_resource --resource $resource --clear",
         ),
         "by-hand",
-        "is banned from the floating ENI, by crm_resource",
+        "is banned from the Elastic IP of nat-a, by crm_resource",
     ),
 }
-IN_AWS = {"a missing route": (missing_route, "cut-off", "is missing, and should point to the NAT ENI")}
+IN_AWS = {"a missing route": (missing_route, "cut-off", "is missing, and should point to")}
 Told = dict[str, str]
 
 
@@ -95,12 +96,12 @@ def told(pair: PairUnderTest, host: str, playbook: str, plants: dict[str, Any]) 
 def judges(built: PairUnderTest) -> Iterator[dict[str, Told]]:
     """By the name of a trouble. What AWS shows ends `verify` before it asks the hosts, so that is planted by itself."""
     for pair in lent(built):
-        pair.run(pair.holder, "sh", "-c", f"{CHECK.format(10)} && {FORGET.format(900)}")
+        pair.run(pair.holder, "sh", "-c", f"{CHECK.format(pair.watcher, 10)} && {FORGET.format(pair.watcher, 900)}")
         try:
             in_aws = told(pair, pair.holder, "verify", IN_AWS)
             on_hosts = told(pair, pair.standby, "switchover", ON_HOSTS)
         finally:
-            pair.run(pair.holder, "sh", "-c", f"{CHECK.format(300)} && {FORGET.format(60)}")
+            pair.run(pair.holder, "sh", "-c", f"{CHECK.format(pair.watcher, 300)} && {FORGET.format(pair.watcher, 60)}")
         yield {**dict.fromkeys(IN_AWS, in_aws), **dict.fromkeys(ON_HOSTS, on_hosts)}
 
 

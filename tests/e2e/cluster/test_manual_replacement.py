@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 
 import pytest
@@ -12,6 +11,9 @@ import pytest
 from lab.cluster import wait_settled
 from lab.hosts.wait import wait_until
 from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.topologies import BOTH
+
+pytestmark = BOTH
 
 LIMIT = 60.0  # seconds
 
@@ -44,6 +46,6 @@ def test_a_terminated_holder_is_replaced_while_the_other_serves(pair_alone: Pair
     new = pair.standby
     assert new != gone
     pair.wait_replicated()
-    lab.switch_over(new, time.monotonic() + LIMIT)
+    pair.switch_over(new)
     pair.wait_sound()
     assert pair.holder == new

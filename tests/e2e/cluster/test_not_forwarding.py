@@ -19,6 +19,7 @@ from lab.cluster import wait_for
 from lab.vpc.fabric import SERVER_ADDRESSES
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.problems import INSTALL, failures, on_holder
+from tests.support.e2e.topologies import BOTH
 
 KIND = "not-forwarding"
 SECONDS = 60.0  # within which it is to be named
@@ -79,7 +80,7 @@ def opted_out(pair: PairUnderTest) -> Iterator[None]:
     """Set the parameter that `cluster_path_failover: false` sets."""
 
     def change(*options: str) -> None:
-        pair.run(pair.holder, "crm_resource", "--resource=watch", *options)
+        pair.run(pair.holder, "crm_resource", f"--resource={pair.watcher}", *options)
         pair.run(pair.holder, "crm_resource", "--wait")
 
     change("--set-parameter=path_failover", "--parameter-value=false")
@@ -119,7 +120,8 @@ def test_clients_that_are_cut_off_are_noticed(pair: PairUnderTest, way: str) -> 
     assert "nat-try" not in pair.run(holder, "ip", "-brief", "link")
 
 
-def test_a_fault_of_the_active_node_moves_the_floating_eni(pair: PairUnderTest) -> None:
+@BOTH
+def test_a_fault_of_the_active_node_causes_a_failover(pair: PairUnderTest) -> None:
     old, new = pair.holder, pair.standby
     with pair.traffic() as traffic, WAYS["a table that forwards nothing"][0](pair):
         began = time.monotonic()
@@ -136,6 +138,7 @@ def test_a_fault_of_the_active_node_moves_the_floating_eni(pair: PairUnderTest) 
     assert pair.holder == old
 
 
+@BOTH
 def test_without_any_client_verify_and_site_find_it(pair: PairUnderTest) -> None:
     """Before the clients' routes lead to the pair, nobody asks."""
     assert pair.run(pair.holder, "evernat", "trace") == "A client reaches the internet.\n"

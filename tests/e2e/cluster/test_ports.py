@@ -12,6 +12,7 @@ from lab.cluster import wait_for
 from lab.vpc.fabric import SERVER_ADDRESSES
 from plugins.module_utils._traffic.protocol import ECHO_PORT
 from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.topologies import BOTH
 
 LIMIT = 60.0  # seconds; the hosts look every 5
 ANSWER_SECONDS = 5.0
@@ -40,6 +41,7 @@ def test_while_there_are_many_closed_connections_are_forgotten_sooner(pair: Pair
     wait_for_seconds(pair, "120")
 
 
+@BOTH
 def test_a_udp_socket_keeps_its_port_over_a_takeover(pair: PairUnderTest) -> None:
     """For who it talks to, and for who it begins to talk to after it: by that port its peers know it."""
 

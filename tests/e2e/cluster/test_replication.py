@@ -9,6 +9,9 @@ import time
 from lab.account import PRIVATE_CIDR
 from lab.cluster import wait_for
 from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.topologies import BOTH
+
+pytestmark = BOTH
 
 LIMIT = 60.0  # seconds; generous: figures are the benchmark's business
 LONG = 22  # the client's 20 TCP connections, its download, its UDP exchange
@@ -36,7 +39,7 @@ def test_an_old_holder_forgets_what_is_the_new_ones(pair: PairUnderTest) -> None
         now = time.monotonic()
         traffic.wait_until_flowing(now + LIMIT, since=now, probes=50)
         assert len(of_the_clients(pair, before)) >= 20
-        asked = pair.lab.switch_over(pair.lab.peer(before), time.monotonic() + LIMIT)
+        asked = pair.switch_over(pair.lab.peer(before))
         traffic.wait_until_flowing(time.monotonic() + LIMIT, since=asked)
         wait_for(
             f"{before} has none of the clients' connections",

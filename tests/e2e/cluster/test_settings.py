@@ -17,6 +17,9 @@ from lab.aws.calls import Call
 from lab.cluster import wait_for
 from lab.journal import entries
 from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.topologies import BOTH
+
+pytestmark = BOTH
 
 KEY = secrets.token_hex(128)
 NEW = ("-e", "cluster_token=1500", "-e", f"cluster_authkey={KEY}", "-e", "cluster_fencing=aws")
@@ -62,7 +65,7 @@ def test_check_mode_says_what_would_change_and_writes_nothing(pair: PairUnderTes
 def test_a_new_key_and_token_and_fencing_disturb_nobody(pair: PairUnderTest) -> None:
     """Corosync is restarted for the key, and told of the token."""
     # What a cleanup has found running, Pacemaker would restart for new settings. So this is a start of its own.
-    pair.lab.switch_over(pair.standby, time.monotonic() + LIMIT)
+    pair.switch_over(pair.standby)
     pair.wait_sound()
     before = pair.run(pair.holder, "sha256sum", "/etc/corosync/authkey")
     began = time.monotonic()

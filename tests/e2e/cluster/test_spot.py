@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test a Spot interruption of the active node: it releases the floating ENI in time, and the cluster recovers."""
+"""Test a Spot interruption of the active node: it switches over in time, and the cluster recovers."""
 
 from __future__ import annotations
 
@@ -12,7 +12,11 @@ import pytest
 from lab.benchmark.replacements import WHOLE_LIMIT, terminate
 from lab.cluster import wait_for
 from lab.services import Seen, Services
+from lab.topologies import ENI
 from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.topologies import BOTH
+
+pytestmark = BOTH
 
 NOTICE = 30.0  # seconds; on EC2 it is 120
 
@@ -50,7 +54,7 @@ def take_back(services: Services) -> tuple[Seen, Seen]:
     def interrupt() -> None:
         lab.aws.interrupt(lost)
         time.sleep(NOTICE / 2)
-        assert lab.holder() == other, "the interface is still there"
+        assert pair.holder == other, "the Spot Instance is still active"
         wait_for("the pair is whole again", is_whole, WHOLE_LIMIT, services.told)
 
     [planned] = services.play(lambda: pair.run(other, "evernat", "move", pair.name(lost), timeout=120)).values()
@@ -62,6 +66,7 @@ def take_back(services: Services) -> tuple[Seen, Seen]:
 def test_a_spot_instance_is_taken_back_under_traffic(spot: PairUnderTest) -> None:
     for seen in take_back(Services(spot)):
         assert seen.has_all_connections()
+        assert spot.topology == ENI or seen.outage_ms == 0, seen
     assert spot.lab.aws.is_spot(host_called("nat-b", spot))
     spot.playbook("site")
     assert not spot.playbook("site").changed_tasks()

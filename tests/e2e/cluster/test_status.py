@@ -16,6 +16,7 @@ from lab.cluster import wait_for
 from lab.services import RESPAWN
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.problems import on_holder, on_standby, option, target_role
+from tests.support.e2e.topologies import BOTH
 
 MONITOR_SECONDS = 5.0
 PATIENCE = 30.0  # for a busy machine; what it took is compared with nothing
@@ -32,6 +33,12 @@ def status(pair: PairUnderTest, instance_id: str) -> dict[str, Any]:
     return told
 
 
+def egress_ip(report: dict[str, Any]) -> dict[str, Any]:
+    """Return the part of a status report that describes the cluster's only egress IP."""
+    (found,) = report.get("services", [report])
+    return found
+
+
 @contextmanager
 def power_cut(pair: PairUnderTest) -> Iterator[None]:
     pair.lab.power_cut(pair.standby)
@@ -44,7 +51,7 @@ def repaired_again_and_again(pair: PairUnderTest) -> Iterator[None]:
     standby = pair.standby
 
     def repairs() -> int:
-        return len(pair.run(standby, "sh", "-c", "head -qn 1 /run/evernat-eni-*.path").split())
+        return len(pair.run(standby, "sh", "-c", "head -qn 1 /run/evernat-e*-*.path").split())
 
     for _unused in range(3):
         before = repairs()
@@ -66,19 +73,20 @@ TROUBLES: dict[str, tuple[Plant, str, str]] = {
     ),
     "a host is banned": (
         on_standby(
-            'crm_resource --resource eni --ban --node "$(crm_node --name)"', "crm_resource --resource eni --clear"
+            'crm_resource --resource $resource --ban --node "$(crm_node --name)"',
+            "crm_resource --resource $resource --clear",
         ),
         "holder", "by-hand",
     ),
     "a host is banned for a while": (
         on_standby(
-            'crm_resource --resource eni --ban --node "$(crm_node --name)" --lifetime PT5M',
-            "crm_resource --resource eni --clear",
+            'crm_resource --resource $resource --ban --node "$(crm_node --name)" --lifetime PT5M',
+            "crm_resource --resource $resource --clear",
         ),
         "holder", "by-hand",
     ),
     "an operation failed": (
-        on_standby('crm_resource --resource watch --fail --node "$(crm_node --name)"', "crm_resource --cleanup"),
+        on_standby('crm_resource --resource $watcher --fail --node "$(crm_node --name)"', "crm_resource $forget"),
         "holder", "failed",
     ),
     "Pacemaker is stopped": (
@@ -96,15 +104,15 @@ TROUBLES: dict[str, tuple[Plant, str, str]] = {
     ),
     "no watcher runs": (
         on_standby(
-            'crm_resource -r watch-clone --ban --node "$(crm_node --name)" && crm_resource --wait --timeout 60s',
-            "crm_resource -r watch-clone --clear",
+            'crm_resource -r $watcher-clone --ban --node "$(crm_node --name)" && crm_resource --wait --timeout 60s',
+            "crm_resource --resource $watcher-clone --clear",
         ),
         "holder", "watcher",
     ),
     "the interface has lost its address": (  # in maintenance nobody puts it back, once Pacemaker has heard of it
         on_holder(
             f"{option('--update true')} && crm_resource --wait --timeout 60s"
-            " && ip address delete 10.0.1.100/32 dev ens6",
+            " && ip address delete $address/32 dev ens6",
             option("--delete"),
         ),
         "holder", "broken",
@@ -113,11 +121,15 @@ TROUBLES: dict[str, tuple[Plant, str, str]] = {
 }  # fmt: skip
 
 
+# The two resource agents detect these with different code.
+OF_THE_AGENT = {"the interface has lost its address", "repairs do not last", "nobody can judge the data path"}
 # With these nobody could take over from the holder.
 ALONE = {"host-lost", "host-standby", "maintenance", "by-hand", "watcher"}
 
 
-@pytest.mark.parametrize("name", TROUBLES)
+@pytest.mark.parametrize(
+    "name", [pytest.param(name, marks=[BOTH] if name in OF_THE_AGENT else []) for name in TROUBLES]
+)
 def test_a_trouble_is_named_in_one_line(pair: PairUnderTest, name: str) -> None:
     plant, where, kind = TROUBLES[name]
     host = pair.holder if where == "holder" else pair.standby
@@ -137,18 +149,20 @@ def test_a_trouble_is_named_in_one_line(pair: PairUnderTest, name: str) -> None:
     assert "\n" not in named[0]
 
 
+@BOTH
 def test_a_sound_pair_has_nothing_to_say(pair: PairUnderTest) -> None:
     for host in (pair.holder, pair.standby):
         told = status(pair, host)
         assert told["troubles"] == []
-        assert told["holder"] == pair.name(pair.holder)
+        assert egress_ip(told)["holder"] == pair.name(pair.holder)
         assert all(each["ready"] for each in told["hosts"])
-        assert told["elastic_ip"] == pair.lab.elastic_ip()
+        assert egress_ip(told)["elastic_ip"] == pair.elastic_ip()
         assert "Nothing needs attention." in pair.run(host, "evernat", "status")
         unprivileged = pair.run(host, "su", "admin", "-c", "evernat status", check=False)
         assert "Run: sudo evernat status" in unprivileged
 
 
+@BOTH
 def test_who_looks_during_a_takeover_is_told_to_wait(pair: PairUnderTest) -> None:
     """Never that no host may have the interface: whoever reads that begins to attach by hand."""
     standby, told = pair.standby, list[dict[str, Any]]()
@@ -156,9 +170,9 @@ def test_who_looks_during_a_takeover_is_told_to_wait(pair: PairUnderTest) -> Non
 
     def is_taken() -> bool:
         told.append(status(pair, standby))
-        return bool(told[-1]["holder"] == pair.name(standby))
+        return bool(egress_ip(told[-1])["holder"] == pair.name(standby))
 
     wait_for("it is taken over", is_taken, PATIENCE, lambda: str(told[-1]))
     texts = {each["text"] for seen in told for each in seen["troubles"] if each["kind"] == "unserved"}
-    assert f"no node is active for the floating ENI yet: {pair.name(standby)} is taking over" in texts
+    assert f"no node is active for {pair.what} yet: {pair.name(standby)} is taking over" in texts
     assert not any("no node may" in text for text in texts), texts

@@ -10,8 +10,10 @@ from pathlib import Path
 
 import pytest
 
+from lab.topologies import ENI
 from tests.support.e2e.connections import ALL, wait_until_recovered, wait_until_replicated
 from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.topologies import BOTH
 
 
 def constraints(pair: PairUnderTest) -> str:
@@ -23,12 +25,13 @@ def test_check_mode_says_what_would_move_and_moves_nothing(pair: PairUnderTest) 
     there, back = pair.name(pair.holder), pair.name(pair.standby)
     with pair.moves() as moves:
         run = pair.playbook("switchover", "--check", "--diff")
-    assert f"The floating ENI would move from {there} to {back}" in run.output
+    assert f"T{pair.what[1:]} would move from {there} to {back}" in run.output
     assert moves == []
     assert pair.lab.aws.calls.mutating(mark) == []
     assert constraints(pair) == before
 
 
+@BOTH
 def test_it_moves_once_and_costs_no_connection(pair: PairUnderTest) -> None:
     to, before = pair.standby, constraints(pair)
     with pair.moves() as moves, pair.traffic() as traffic:
@@ -38,8 +41,12 @@ def test_it_moves_once_and_costs_no_connection(pair: PairUnderTest) -> None:
         flowing = wait_until_recovered(traffic, began)
         record = traffic.stop()
     assert moves == [to]
-    assert f"The floating ENI moved from {pair.name(pair.standby)} to {pair.name(to)}" in run.output
-    assert re.search(r"Downtime was \d+\.\d s \(.*link \d", " ".join(run.output.split()))
+    assert f"T{pair.what[1:]} moved from {pair.name(pair.standby)} to {pair.name(to)}" in run.output
+    if pair.topology == ENI:
+        assert re.search(r"Downtime was \d+\.\d s \(.*link \d", " ".join(run.output.split()))
+    else:
+        assert "A node was active throughout." in " ".join(run.output.split())
+        assert record.lost == 0, f"{record.lost} of {record.sent} packets were lost"
     assert record.survived(since=flowing) == ALL, record.died()
     assert constraints(pair) == before
 
@@ -69,21 +76,32 @@ def test_a_playbook_of_the_users_can_tell_the_hosts_apart(pair: PairUnderTest, t
 def test_it_refuses_while_the_other_host_is_banned_by_hand(pair: PairUnderTest, playbook: str) -> None:
     """The clients were without NAT for 105 s, and the ban was gone afterwards."""
     standby = pair.standby
-    pair.run(standby, "crm_resource", "--resource", "eni", "--ban", "--node", pair.name(standby), "--lifetime", "PT10M")
+    pair.run(
+        standby,
+        "crm_resource",
+        "--resource",
+        pair.resource,
+        "--ban",
+        "--node",
+        pair.name(standby),
+        "--lifetime",
+        "PT10M",
+    )
     before = constraints(pair)
     try:
         with pair.moves() as moves, pair.traffic() as traffic:
             run = pair.playbook(playbook, check=False)
             record = traffic.stop()
         assert run.rc != 0
-        assert f"{pair.name(standby)} is banned from the floating ENI, by crm_resource" in run.output
-        assert "crm_resource --resource eni --clear" in run.output
+        assert f"{pair.name(standby)} is banned from {pair.what}, by crm_resource" in run.output
+        assert f"crm_resource --resource {pair.resource} --clear" in run.output
         assert (moves, record.lost) == ([], 0)
         assert constraints(pair) == before
     finally:
-        pair.run(standby, "crm_resource", "--resource", "eni", "--clear")
+        pair.run(standby, "crm_resource", "--resource", pair.resource, "--clear")
 
 
+@BOTH
 def test_it_refuses_while_the_other_host_is_not_fit(pair: PairUnderTest) -> None:
     """A host that cannot reach EC2 could not take the interface. The holder alone passes the verification."""
     standby = pair.standby
@@ -91,5 +109,5 @@ def test_it_refuses_while_the_other_host_is_not_fit(pair: PairUnderTest) -> None
     with pair.moves() as moves:
         run = pair.playbook("switchover", check=False)
     assert run.rc != 0
-    assert f"{pair.name(standby)}: is not permitted or not able to attach and detach the ENI" in run.output
+    assert f"{pair.name(standby)}: is not permitted or not able to {pair.failover_calls}" in run.output
     assert moves == []

@@ -6,11 +6,14 @@ from __future__ import annotations
 
 import pytest
 
+from lab.topologies import ENI
 from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.topologies import BOTH
 from tests.support.e2e.trials import TRIED, Killed, beyond_the_policy, left_of_trial, tried
 
 
 @pytest.mark.ci
+@BOTH
 def test_its_client_sees_what_ours_sees(pair: PairUnderTest) -> None:
     mark = pair.lab.aws.calls.mark()
     with pair.traffic() as traffic:
@@ -20,13 +23,16 @@ def test_its_client_sees_what_ours_sees(pair: PairUnderTest) -> None:
     ours = [outage.milliseconds for outage in outages if outage.milliseconds]
     assert min(abs(crash["traffic"]["outage_ms"] - seen) for seen in ours) < 100, (crash["traffic"], ours)
     assert crash["traffic"]["connections_alive"] == crash["traffic"]["connections"] == 22
-    assert crash["traffic"]["addresses"] == [pair.lab.elastic_ip()]
+    assert crash["traffic"]["addresses"] == [pair.elastic_ip()]
     delays = pair.lab.settings.delays
-    injected = {"detach": delays.detach, "attach": delays.attach, "link": delays.attach + delays.link}
+    if pair.topology == ENI:
+        injected = {"detach": delays.detach, "attach": delays.attach, "link": delays.attach + delays.link}
+    else:
+        injected = {"off": delays.association, "on": delays.association}
     (measured,) = record["ec2"]["runs"]
     for step, seconds in injected.items():
         # A busy machine adds time. The margin stays below one step, so counting the previous step too still fails.
-        assert seconds - 0.1 <= measured[step] <= seconds + 0.8 * delays.detach, step
+        assert seconds - 0.1 <= measured[step] <= seconds + 0.8 * min(injected.values()), step
     assert record["harm"] == []
     assert beyond_the_policy(pair.lab, mark) == set()
     assert left_of_trial(pair.lab) == []
@@ -65,7 +71,7 @@ def test_a_setting_that_costs_connections_is_named(pair: PairUnderTest, setting:
 
 
 def test_a_pair_that_is_cut_off_is_refused_or_shown_as_it_is(pair: PairUnderTest) -> None:
-    eni = pair.lab.interface().id
+    eni = pair.nat_interface().id
     pair.lab.ec2.modify_network_interface_attribute(NetworkInterfaceId=eni, SourceDestCheck={"Value": True})
     try:
         refused, _ = tried(pair, check=False)

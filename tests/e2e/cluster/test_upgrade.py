@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the `upgrade` playbook: both nodes reboot, the floating ENI moves once, and all connections survive."""
+"""Test the `upgrade` playbook: both nodes reboot, and all connections survive."""
 
 from __future__ import annotations
 
@@ -8,20 +8,28 @@ import time
 
 import pytest
 
+from lab.topologies import ENI
 from tests.support.e2e.connections import ALL, wait_until_recovered, wait_until_replicated
 from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.topologies import BOTH
 
 
 @pytest.mark.ci
-def test_both_hosts_boot_and_the_interface_moves_once(pair: PairUnderTest) -> None:
-    to, boots = pair.standby, {instance: pair.boot_id(instance) for instance in pair.lab.pair()}
+@BOTH
+def test_both_nodes_reboot_under_traffic(pair: PairUnderTest) -> None:
+    holder, standby = pair.holder, pair.standby
+    boots = {instance: pair.boot_id(instance) for instance in pair.lab.pair()}
     with pair.moves() as moves, pair.traffic() as traffic:
         wait_until_replicated(pair, traffic)
         began = time.monotonic()
         pair.playbook("upgrade", "-e", "cluster_boot=always")
         flowing = wait_until_recovered(traffic, began)
         record = traffic.stop()
-    assert moves == [to]
+    if pair.topology == ENI:
+        assert moves == [standby]
+    else:
+        assert moves == [standby, holder]  # the playbook ends with a failback
+        assert record.lost == 0, f"{record.lost} of {record.sent} packets were lost"
     assert all(pair.boot_id(instance) != boot for instance, boot in boots.items())
     assert record.survived(since=flowing) == ALL, record.died()
 

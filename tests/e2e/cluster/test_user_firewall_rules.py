@@ -8,6 +8,9 @@ import time
 
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.problems import INSTALL
+from tests.support.e2e.topologies import BOTH
+
+pytestmark = BOTH
 
 CHECK_DURING_RELOAD = """
 evernat-around sh -c 'nft flush ruleset; echo flushed; sleep 2' | { read -r _ && evernat-router check; }

@@ -11,7 +11,10 @@ from typing import Any
 
 import pytest
 
+from lab.aws.calls import Call
+from lab.aws.stale import tags_addresses
 from lab.lab import CHECK_IP_ADDRESS
+from lab.topologies import ELASTIC_IP, ENI
 from lab.vpc.fabric import API_NETWORK
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.problems import (
@@ -24,8 +27,13 @@ from tests.support.e2e.problems import (
     option,
     target_role,
 )
+from tests.support.e2e.topologies import BOTH, ENI_ONLY
 
-POLICY = "move-the-interface"
+# The nodes' inline policy, and one action in it that a failover needs.
+PERMISSIONS = {
+    ENI: ("move-the-interface", "ec2:AttachNetworkInterface"),
+    ELASTIC_IP: ("move-the-services", "ec2:ReplaceRoute"),
+}
 
 
 @contextmanager
@@ -54,13 +62,13 @@ def primary_interface(pair: PairUnderTest) -> str:
 
 @contextmanager
 def no_elastic_ip(pair: PairUnderTest) -> Iterator[None]:
-    (address,) = pair.lab.ec2.describe_addresses(PublicIps=[pair.lab.elastic_ip()])["Addresses"]
+    (address,) = pair.lab.ec2.describe_addresses(PublicIps=[pair.elastic_ip()])["Addresses"]
     pair.lab.ec2.disassociate_address(AssociationId=address["AssociationId"])
     try:
         yield
     finally:
         pair.lab.ec2.associate_address(
-            AllocationId=address["AllocationId"], NetworkInterfaceId=address["NetworkInterfaceId"]
+            **{key: address[key] for key in ("AllocationId", "NetworkInterfaceId", "PrivateIpAddress")}
         )
 
 
@@ -80,11 +88,12 @@ def tracked_flows(pair: PairUnderTest) -> Iterator[None]:
 
 
 @contextmanager
-def no_right_to_attach(pair: PairUnderTest) -> Iterator[None]:
+def missing_permission(pair: PairUnderTest) -> Iterator[None]:
     iam = pair.lab.client("iam")
-    role = {"RoleName": f"nat-{pair.lab.aws.settings.region}", "PolicyName": POLICY}
+    policy, action = PERMISSIONS[pair.topology]
+    role = {"RoleName": f"nat-{pair.lab.aws.settings.region}", "PolicyName": policy}
     before = json.dumps(iam.get_role_policy(**role)["PolicyDocument"])
-    iam.put_role_policy(**role, PolicyDocument=before.replace("ec2:AttachNetworkInterface", "ec2:AttachVolume"))
+    iam.put_role_policy(**role, PolicyDocument=before.replace(action, "ec2:AttachVolume"))
     try:
         yield
     finally:
@@ -101,16 +110,16 @@ TROUBLES: dict[str, tuple[Trouble, str]] = {
     ),
     "the clients' route is gone": (missing_route, "is missing, and should point to the NAT ENI"),
     "the interface's source/dest check is on": (
-        source_dest_check(lambda pair: pair.lab.interface().id),
+        source_dest_check(lambda pair: pair.nat_interface().id),
         "the source/dest check is on: EC2 drops forwarded packets",
     ),
     "a host's own source/dest check is on": (
         source_dest_check(primary_interface),
         "the source/dest check is on: EC2 drops forwarded packets on eni-",
     ),
-    "the Elastic IP is off": (no_elastic_ip, "the interface has no Elastic IP on 10.0.1.100"),
+    "the Elastic IP is off": (no_elastic_ip, "the interface has no Elastic IP on 10.0.1."),
     "AWS tracks the flows": (tracked_flows, "AWS leaves UDP untracked, and should leave TCP and UDP"),
-    "a host may not attach": (no_right_to_attach, "role is denied ec2:AttachNetworkInterface on arn:aws:ec2:"),
+    "a host may not attach": (missing_permission, "role is denied ec2:AttachNetworkInterface on arn:aws:ec2:"),
     "a host has no way to EC2": (
         on_standby(f"ip {CUT_OFF.format('add')}", f"ip {CUT_OFF.format('del')}"),
         "is not permitted or not able to attach and detach the ENI",
@@ -142,19 +151,32 @@ TROUBLES: dict[str, tuple[Trouble, str]] = {
 }
 
 
-# In the order in which they are planted. In maintenance mode the cluster leaves the other troubles of that group alone.
+# The messages that differ with Elastic IP failover.
+WITH_ELASTIC_IP = {
+    "nobody holds the interface": "no node is active for the Elastic IP of nat-a",
+    "the clients' route is gone": "is missing, and should point to one of the nodes",
+    "the Elastic IP is off": "it is not associated with any node",
+    "a host may not attach": "role is denied ec2:ReplaceRoute on arn:aws:ec2:",
+    "a host has no way to EC2": "is not permitted or not able to move the Elastic IP and its routes",
+    "the standby does not hear the interface": "the node attribute barred of nat-",
+}
+# Only the floating ENI's replies leave through the node's primary ENI.
+OF_FLOATING_ENI = {"a host's own source/dest check is on"}
+
+# The problems of a group are planted in this order. In maintenance mode, the cluster repairs none of the others.
+MAINTENANCE = "the cluster is in maintenance mode"
 TOGETHER: dict[str, tuple[str, ...]] = {
     "in the account": (
         "the interface's source/dest check is on",
         "a host's own source/dest check is on",
         "the clients' route is gone",
-        "the Elastic IP is off",
         "AWS tracks the flows",
         "a host is stopped",
-        "nobody holds the interface",
     ),
+    "without an active node": ("nobody holds the interface",),
+    "without an Elastic IP": ("the Elastic IP is off",),
     "on a cluster that may not act": (
-        "the cluster is in maintenance mode",
+        MAINTENANCE,
         "a host may not attach",
         "nothing replicates the connections",
         "nothing looks after the data path",
@@ -172,25 +194,38 @@ def test_every_trouble_is_planted() -> None:
     assert sorted(name for names in TOGETHER.values() for name in names) == sorted(TROUBLES)
 
 
+@BOTH
 @pytest.mark.parametrize("where", TOGETHER)
 def test_verify_names_each(pair: PairUnderTest, where: str) -> None:
-    check_named(pair, TOGETHER[where])
+    check_named(pair, [name for name in TOGETHER[where] if pair.topology == ENI or name not in OF_FLOATING_ENI])
 
 
-@pytest.mark.parametrize("name", TROUBLES)
+@pytest.mark.on_request
+@pytest.mark.parametrize(
+    "name", [pytest.param(name, marks=ENI_ONLY if name in OF_FLOATING_ENI else BOTH) for name in TROUBLES]
+)
 def test_verify_names_one_alone(pair: PairUnderTest, name: str) -> None:
-    check_named(pair, (name,))
+    check_named(pair, [name])
 
 
-def check_named(pair: PairUnderTest, names: tuple[str, ...]) -> None:
-    mark = pair.lab.aws.calls.mark()
+def check_named(pair: PairUnderTest, names: list[str]) -> None:
+    expected = {name: TROUBLES[name][1] for name in names}
     with ExitStack() as planted:
+        if pair.topology == ELASTIC_IP:
+            expected = {name: WITH_ELASTIC_IP.get(name, text) for name, text in expected.items()}
+            if "the Elastic IP is off" in names:  # otherwise the active node associates it again
+                planted.enter_context(TROUBLES[MAINTENANCE][0](pair))
         for name in names:
             planted.enter_context(TROUBLES[name][0](pair))
-        before = len(pair.lab.aws.calls.mutating(mark))
+        mark = pair.lab.aws.calls.mark()
         run: Any = pair.playbook("verify", check=False)
-        assert len(pair.lab.aws.calls.mutating(mark)) == before, "verify writes nothing"
+        writes = [call for call in pair.lab.aws.calls.mutating(mark) if not is_lease(call)]
+        assert writes == [], "verify writes nothing"
     assert run.rc != 0
     lines = failures(run.output)
-    unnamed = [name for name in names if not any(TROUBLES[name][1] in line for line in lines)]
-    assert unnamed == [], run.tail(100)
+    assert [name for name, text in expected.items() if not any(text in line for line in lines)] == [], run.tail(100)
+
+
+def is_lease(call: Call) -> bool:
+    """Return whether a node tags its Elastic IP, as it does while its peer is unreachable."""
+    return call.host != "operator" and tags_addresses(call.action, call.params)

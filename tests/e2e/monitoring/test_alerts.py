@@ -19,18 +19,21 @@ from lab import ROOT
 from lab.aws import Fault
 from lab.cluster import wait_for
 from lab.hosts import disk
-from lab.lab import QUICK_DELAYS, Lab, LabSettings
-from lab.pair import Pair
+from lab.lab import Lab, LabSettings
 from lab.vpc.fabric import OPERATOR_ADDRESS
 from lab.webhook import URL, Webhook
 from tests.faults.injectors import REGISTRY
 from tests.faults.scene import Scene
 from tests.support import prometheus as server
+from tests.support.e2e.elastic_ip_pair import DELAYS, ElasticIpPair
+from tests.support.e2e.names import lab_name
+from tests.support.e2e.problems import on_host
 
 FILES = ROOT / "roles" / "monitoring" / "files"
 PATIENCE = 120.0
 SHORTER = {"for: 30s": "for: 12s", "for: 2m": "for: 12s", "< 300": "< 30", "for: 1m": "for: 5s", "[30m]": "[30s]"}
 VARIABLES = {
+    "provision_failover": "elastic_ip",
     "monitoring_exporters": ["node"],
     "monitoring_interval": 5,
     "monitoring_webhook": f"{URL}hook?pair=1",
@@ -44,7 +47,7 @@ Injection = Callable[["Watched"], AbstractContextManager[Any]]
 class Watched:
     """A pair, its Prometheus, and what its webhook was told."""
 
-    def __init__(self, pair: Pair, prometheus: server.Prometheus, webhook: Webhook) -> None:
+    def __init__(self, pair: ElasticIpPair, prometheus: server.Prometheus, webhook: Webhook) -> None:
         self.pair = pair
         self.prometheus = prometheus
         self.webhook = webhook
@@ -68,9 +71,9 @@ def rules() -> str:
 
 @pytest.fixture(scope="module")
 def watched() -> Iterator[Watched]:
-    with Lab(LabSettings(name="alerts", delays=QUICK_DELAYS)) as lab:
+    with Lab(LabSettings(name=lab_name("alerts"), delays=DELAYS)) as lab:
         webhook = Webhook(lab)
-        pair = Pair(lab)
+        pair = ElasticIpPair(lab)
         pair.set_variables(VARIABLES)
         pair.install()
         pair.playbook("site")
@@ -85,6 +88,7 @@ def watched() -> Iterator[Watched]:
 @pytest.fixture(autouse=True)
 def _restore(watched: Watched) -> Iterator[None]:
     """End the faults after each test, even a failed one, and require that all alerts resolve."""
+    watched.pair.prepare()
     watched.wait_for_alerts(set())
     yield
     watched.pair.restore()
@@ -98,14 +102,8 @@ def stopped(watched: Watched) -> Iterator[None]:
     yield
 
 
-@contextmanager
-def standby_runs(watched: Watched, broken: str, mended: str) -> Iterator[None]:
-    standby = watched.pair.standby
-    watched.pair.run(standby, "sh", "-c", broken)
-    try:
-        yield
-    finally:
-        watched.pair.run(standby, "sh", "-c", mended)
+def standby_runs(watched: Watched, broken: str, mended: str) -> AbstractContextManager[None]:
+    return on_host(watched.pair, watched.pair.standby, broken, mended)
 
 
 def without_unit(watched: Watched, unit: str) -> AbstractContextManager[None]:
@@ -132,7 +130,7 @@ FAULTS: dict[str, tuple[Injection, set[tuple[str, str]]]] = {
     ),
     "the standby is barred": (
         lambda watched: standby_runs(
-            watched, 'crm_resource -r eni --ban --node "$(crm_node --name)"', "crm_resource -r eni --clear"
+            watched, 'crm_resource -r $resource --ban --node "$(crm_node --name)"', "crm_resource -r $resource --clear"
         ),
         {("EvernatWarning", "by-hand")},
     ),
@@ -148,20 +146,20 @@ FAULTS: dict[str, tuple[Injection, set[tuple[str, str]]]] = {
 @pytest.mark.parametrize("which", ["holder", "standby"])
 def test_a_node_that_awaits_replacement_raises_no_warning(watched: Watched, which: str) -> None:
     """This test comes first, because a node that keeps leaving for ten minutes does raise one."""
-    moved_before = len(watched.pair.lab.moves_since(0))
-    watched.pair.lab.power_cut(getattr(watched.pair, which))
-    watched.wait_for_series("time() - evernat_host_gone_since_timestamp_seconds > 30")  # longer than an alert's delay
-    watched.wait_for_alerts(set())
-    assert len(watched.pair.lab.moves_since(0)) - moved_before == (1 if which == "holder" else 0)
+    with watched.pair.moves() as moves:
+        watched.pair.lab.power_cut(getattr(watched.pair, which))
+        # This is longer than an alert's delay.
+        watched.wait_for_series("time() - evernat_host_gone_since_timestamp_seconds > 30")
+        watched.wait_for_alerts(set())
+    assert len(moves) == (1 if which == "holder" else 0)
 
 
 @pytest.mark.parametrize("name", FAULTS)
 def test_a_fault_raises_its_alert_and_its_end_clears_it(watched: Watched, name: str) -> None:
     inject, alerts = FAULTS[name]
-    moved_before = len(watched.pair.lab.moves_since(0))
-    with inject(watched):
+    with watched.pair.moves() as moves, inject(watched):
         watched.wait_for_alerts(alerts)
-    assert len(watched.pair.lab.moves_since(0)) == moved_before
+    assert moves == []
 
 
 def test_the_peer_warns_of_a_node_that_runs_without_pacemaker(watched: Watched) -> None:
@@ -183,7 +181,9 @@ def test_events_arrive_without_a_writable_disk(watched: Watched, state: str) -> 
 
 
 def test_a_move_is_told_for_a_while(watched: Watched) -> None:
-    watched.pair.run(watched.pair.holder, "crm_resource", "--resource", "eni", "--move", "--lifetime", "PT5S")
+    watched.pair.run(
+        watched.pair.holder, "crm_resource", "--resource", watched.pair.resource, "--move", "--lifetime", "PT5S"
+    )
     wait_for("the move is told", lambda: MOVED in watched.prometheus.alerts(), PATIENCE, lambda: "not so")
 
 
@@ -191,8 +191,8 @@ def test_every_panel_of_the_dashboard_has_numbers(watched: Watched) -> None:
     dashboard = json.loads((FILES / "grafana.json").read_text())
     empty = []
     for panel in dashboard["panels"]:
-        # This cluster has a floating ENI and no egress filter, and the lab's links are not AWS's.
-        if panel["title"].startswith(("Elastic IP", "Egress filter", "Network allowances exceeded")):
+        # This cluster has no egress filter, and the lab's links are not AWS's.
+        if panel["title"].startswith(("Egress filter", "Network allowances exceeded")):
             continue
         for target in panel["targets"]:
             expression = re.sub(r"\$__rate_interval", "1m", target["expr"]).replace("$pair", ".*")

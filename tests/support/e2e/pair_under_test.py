@@ -8,13 +8,42 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from lab.account import FLOATING_ADDRESS
+from lab.aws.snapshot import InterfaceRecord
 from lab.lab import Lab, LabSettings
 from lab.pair import Pair
+from lab.services import MOVE_LIMIT
+from lab.topologies import ENI
 from lab.vpc.traffic import Traffic
 
 
 class PairUnderTest(Pair):
+    """A cluster with a floating ENI. elastic_ip_pair.py has the same interface for Elastic IP failover."""
+
+    topology = ENI
+    resource, watcher = "eni", "watch"  # the IDs of the Pacemaker resources
+    what = "the floating ENI"  # how messages refer to the resource
+    failover_calls = "attach and detach the ENI"  # and to what a failover does
+
+    def elastic_ip(self) -> str:
+        return self.lab.elastic_ip()
+
+    def nat_interface(self) -> InterfaceRecord:
+        """Return the ENI that carries the clients' traffic."""
+        return self.lab.interface()
+
+    def nat_address(self) -> str:
+        """Return the private IP that the Elastic IP is associated with."""
+        return self.nat_interface().private_ips[0]
+
+    def switch_over(self, to: str) -> float:
+        """Make this instance the active node, as an operator does. Return the monotonic time of the request."""
+        return self.lab.switch_over(to, time.monotonic() + MOVE_LIMIT)
+
+    def prepare(self) -> None:
+        """Wait for the state in which a test starts."""
+        self.wait_sound()
+        self.wait_replicated()
+
     @contextmanager
     def traffic(self) -> Iterator[Traffic]:
         """Start the client's traffic and wait until it flows. Its `stop()` returns the record."""
@@ -35,15 +64,12 @@ def build(settings: LabSettings, *arguments: str) -> Iterator[PairUnderTest]:
     with Lab(settings) as lab:
         pair = PairUnderTest(lab)
         pair.install()
-        if settings.zones == 1:
-            pair.set_variables({"provision_eni_ip": FLOATING_ADDRESS})  # tests use it in rules and packets
         pair.playbook("site", *arguments)
         yield pair
 
 
 def lent(pair: PairUnderTest) -> Iterator[PairUnderTest]:
     """Yield the healthy cluster to a test, and end the test's faults afterwards."""
-    pair.wait_sound()
-    pair.wait_replicated()
+    pair.prepare()
     yield pair
     pair.restore()

@@ -15,12 +15,16 @@ Trouble = Callable[[PairUnderTest], AbstractContextManager[None]]
 
 @contextmanager
 def on_host(pair: PairUnderTest, instance_id: str, broken: str, mended: str) -> Iterator[None]:
-    """A line of shell that breaks something on a host, and one that mends it."""
-    pair.run(instance_id, "sh", "-c", broken)
+    """Run a shell command that breaks something on a node, and at the end one that repairs it.
+
+    They can use $resource and $watcher (Pacemaker's resources), $forget, and $address (the active node's NAT address).
+    """
+    names = f"resource={pair.resource} watcher={pair.watcher} forget={pair.forget} address={pair.nat_address()}"
+    pair.run(instance_id, "sh", "-c", f"{names}; {broken}")
     try:
         yield
     finally:
-        pair.run(instance_id, "sh", "-c", mended)
+        pair.run(instance_id, "sh", "-c", f"{names}; {mended}")
 
 
 def on_holder(broken: str, mended: str) -> Trouble:
@@ -34,16 +38,17 @@ def on_standby(broken: str, mended: str) -> Trouble:
 @contextmanager
 def missing_route(pair: PairUnderTest) -> Iterator[None]:
     route = {"RouteTableId": pair.lab.account.private_route_table_id, "DestinationCidrBlock": "0.0.0.0/0"}
+    interface_id = pair.nat_interface().id
     pair.lab.ec2.delete_route(**route)
     try:
         yield
     finally:
-        pair.lab.ec2.create_route(**route, NetworkInterfaceId=pair.lab.interface().id)
+        pair.lab.ec2.create_route(**route, NetworkInterfaceId=interface_id)
 
 
 def target_role(change: str) -> str:
     """Use the role's set of attributes. A new one would remain, and count as a change in the next run of `site`."""
-    command = f"crm_resource --resource eni --meta --set-name eni-meta {change} target-role"
+    command = f"crm_resource --resource $resource --meta --set-name $resource-meta {change} target-role"
     return f"{command} && crm_resource --wait --timeout 60s"
 
 
@@ -51,7 +56,7 @@ def option(change: str) -> str:
     return f"crm_attribute --type crm_config --name maintenance-mode {change}"
 
 
-DEAF = "INPUT --source 10.0.1.100 --protocol icmp --jump DROP"
+DEAF = "INPUT --source $address --protocol icmp --jump DROP"
 
 
 def failures(output: str) -> list[str]:
