@@ -16,9 +16,9 @@ else
 fi
 export EVERNAT_ROOT EVERNAT_CACHE
 
-# amazon.aws is on no package registry by itself: it is taken out of the PyPI package `ansible`, which bundles it.
+# PyPI has no package for amazon.aws alone, so it is extracted from the package `ansible`, which bundles it.
 ANSIBLE_BUNDLE=${ANSIBLE_BUNDLE:-15.0.0} # has amazon.aws 12.0.0
-ANSIBLE_CORE=${ANSIBLE_CORE:-} # a line of ansible-core, as 2.18; the newest that Python can run by default
+ANSIBLE_CORE=${ANSIBLE_CORE:-} # an ansible-core series, such as 2.18; the newest that Python can run by default
 declare -gA REQUIREMENTS=([lab]=lab/requirements.txt [tests]=tests/requirements.txt [tools]=tests/requirements-tools.txt)
 
 say() { printf '%s\n' "$*" >&2; }
@@ -32,33 +32,33 @@ need_packages() {
   [ ${#missing[@]} -eq 0 ] && return 0
   [ "$(id -u)" -eq 0 ] || die "these Debian packages are missing: ${missing[*]}. Install them, or run this command as root."
   say "installing Debian packages: ${missing[*]}"
-  # One at a time: apt does not wait for another one that reads its lists.
+  # Take a lock, because apt does not wait for another apt process that updates its lists.
   { flock 9 && apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"; } \
     9>"$EVERNAT_CACHE/apt.lock" >"$EVERNAT_CACHE/apt.log" 2>&1 || die "apt-get could not install: ${missing[*]} (see $EVERNAT_CACHE/apt.log)"
 }
 
 is_supported() { "$1" -S -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; }
 
-# make_once FOLDER WHAT COMMAND...: the command fills the folder of the cache, unless an earlier run has completed it.
+# make_once FOLDER WHAT COMMAND...: run the command that fills this cache directory, unless an earlier run has completed it.
 make_once() {
   local folder=$1 what=$2
   [ ! -e "$folder/complete" ] || return 0
   (
-    flock --nonblock 9 || { say "waiting for another run, which makes $what" && flock 9; }
+    flock --nonblock 9 || { say "waiting for another run, which is creating $what" && flock 9; }
     [ -e "$folder/complete" ] && exit 0
-    say "making $what (half a minute, once)"
+    say "creating $what (half a minute, once)"
     rm -rf "$folder" && "${@:3}" >"$folder.log" 2>&1 && touch "$folder/complete"
-  ) 9>"$folder.lock" || die "$what could not be made: $(tail -n 3 "$folder.log") (see $folder.log)"
+  ) 9>"$folder.lock" || die "$what could not be created: $(tail -n 3 "$folder.log") (see $folder.log)"
 }
 
 bootstrap() {
   local kind=$1 python=${PYTHON:-} list=$EVERNAT_ROOT/${REQUIREMENTS[$1]} key
-  # Debian's own python3 is built with optimisations that one from a version manager may lack: to compile and to read JSON took it a third less.
+  # Prefer Debian's python3. It has optimizations that a version manager's build may lack, and compiles and parses JSON in a third less time.
   [ -n "$python" ] || { is_supported /usr/bin/python3 && python=/usr/bin/python3; } || python=python3
   command -v "$python" >/dev/null || die "no python3 found. Python 3.11 or later is needed."
   is_supported "$python" || die "$("$python" -V) found, Python 3.11 or later is needed."
-  mkdir -p "$EVERNAT_CACHE" || die "cannot create the cache folder $EVERNAT_CACHE. Set EVERNAT_CACHE to a folder that can be written."
-  # base_prefix: a command that is started from inside the virtualenv finds the same one, and makes no second.
+  mkdir -p "$EVERNAT_CACHE" || die "cannot create the cache directory $EVERNAT_CACHE. Set EVERNAT_CACHE to a writable directory."
+  # With base_prefix, a command that runs inside the virtualenv gets the same key, and creates no second virtualenv.
   key=$({ "$python" -S -c 'import sys; print(sys.version, sys.base_prefix)'; echo "$ANSIBLE_BUNDLE $ANSIBLE_CORE"
           cat "$EVERNAT_ROOT"/lab/requirements.txt "$list" "$EVERNAT_ROOT"/lab/{bundle,zipcache}.py; } | sha256sum | cut -c1-12)
   VENV=$EVERNAT_CACHE/venv-$kind-$key
@@ -68,7 +68,7 @@ bootstrap() {
   export PATH="$VENV/bin:$PATH" PYTHONPATH="$EVERNAT_ROOT${PYTHONPATH:+:$PYTHONPATH}"
 }
 
-# pip compiles nothing, because that takes longer than all the rest. Python compiles the few modules that are used.
+# Skip pip's bytecode compilation, which takes longer than all other steps. Python compiles the few modules that are used.
 make_virtualenv() {
   local python=$1 list=$2 amazon
   amazon=$EVERNAT_CACHE/amazon-aws-of-$ANSIBLE_BUNDLE-$(sha256sum <"$EVERNAT_ROOT/lab/bundle.py" | cut -c1-12)
@@ -76,10 +76,10 @@ make_virtualenv() {
     "$VENV/bin/pip" install -q --disable-pip-version-check --no-compile -r "$list" ${ANSIBLE_CORE:+"ansible-core==$ANSIBLE_CORE.*"} &&
     make_once "$amazon" "the collection amazon.aws" bundle_amazon_aws "$amazon" &&
     cp -a "$amazon/bundle" "$amazon/collections" "$VENV/" &&
-    keep_what_is_compiled
+    install_zipcache
 }
 
-# amazon.aws in FOLDER, as a tarball (an honest install later) and unpacked (for linters and unit tests).
+# bundle_amazon_aws FOLDER: store amazon.aws as a tarball, which the lab installs as a user would, and unpacked, for linters and unit tests.
 bundle_amazon_aws() {
   local work=$1/bundle collections=$1/collections
   mkdir -p "$work" "$collections" &&
@@ -90,7 +90,7 @@ bundle_amazon_aws() {
     "$VENV/bin/ansible-galaxy" collection build --output-path "$work" "$collections/ansible_collections/amazon/aws"
 }
 
-# Into TREE/ansible_collections, which ansible-test, ansible-lint and antsibull-docs want.
+# ansible-test, ansible-lint and antsibull-docs require the path TREE/ansible_collections/NAMESPACE/NAME.
 copy_collection() {
   local tree=$1 collection=$1/ansible_collections/evernat/aws
   shift
@@ -101,17 +101,17 @@ copy_collection() {
   ln -s "$VENV/collections/ansible_collections/amazon" "$tree/ansible_collections/amazon"
 }
 
-# Ansible's modules are compiled once, not for each task.
-keep_what_is_compiled() {
+# Install lab/zipcache.py, so that Ansible's modules are compiled once instead of for each task.
+install_zipcache() {
   local site
   site=$("$VENV/bin/python" -c 'import sysconfig; print(sysconfig.get_path("purelib"))') &&
     cp "$EVERNAT_ROOT/lab/zipcache.py" "$site/" && echo 'import zipcache' >"$site/zipcache.pth"
 }
 
-# What the lab itself needs of the machine it runs on; everything else is inside the hosts' images.
+# The packages that the lab needs on this machine. Everything else is in the hosts' images.
 need_lab_packages() {
   need_packages mmdebstrap debian-archive-keyring iproute2 nftables util-linux procps openssh-client
 }
 
-# What the emulated PC needs beside that.
+# The additional packages for the QEMU VMs.
 need_pc_packages() { need_packages qemu-system-x86 e2fsprogs kmod socat; }

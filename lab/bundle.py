@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Take amazon.aws out of the wheel of the PyPI package `ansible`, in a shape that ansible-galaxy can build."""
+"""Extract amazon.aws from the wheel of the PyPI package `ansible`, in a form that ansible-galaxy can build."""
 
 from __future__ import annotations
 

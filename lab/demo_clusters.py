@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the demo needs to know about each single-AZ failover method."""
+"""The demo's adapter for each single-AZ failover method."""
 
 from __future__ import annotations
 

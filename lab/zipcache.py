@@ -1,10 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps what Python compiles out of zip files. Imported at its start by each Python that runs modules for the lab.
+"""Cache the bytecode that Python compiles from zip files. Each Python that runs modules for the lab imports this.
 
-Ansible sends a module as a zip with all that it imports, and Python compiles that anew for every task. Read from here
-the second time, `stat` takes 0.20 s of CPU instead of 0.29 s, an amazon.aws module 0.66 s instead of 0.79 s.
-Nothing else differs, also where the cache cannot be written.
+Ansible sends a module and its imports as a zip file, which Python compiles again for every task. With the cache, `stat`
+takes 0.20 s of CPU time instead of 0.29 s, and an amazon.aws module 0.66 s instead of 0.79 s. Behavior is otherwise
+the same, even if the cache cannot be written.
 """
 
 from __future__ import annotations

@@ -83,7 +83,7 @@ def test_it_follows_ocf_1_1(metadata: Any) -> None:
     assert {"start", "stop", "monitor", "meta-data"} <= names
 
 
-def test_what_was_written_down_is_printed_and_serves_no_other_action(tmp_path: Path) -> None:
+def test_cached_metadata_is_printed_and_used_for_no_other_action(tmp_path: Path) -> None:
     agents = install_agent(tmp_path)
     (tmp_path / "lib/evernat/eni.xml").write_text("written down\n")
 

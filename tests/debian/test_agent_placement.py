@@ -72,7 +72,7 @@ def scheduler(host: tuple[Path, dict[str, str]], tmp_path: Path) -> Scheduler:
     return Scheduler(host[1], tmp_path / "cib.xml")
 
 
-def test_what_serves_is_left_alone(scheduler: Scheduler) -> None:
+def test_the_active_node_is_left_alone(scheduler: Scheduler) -> None:
     assert scheduler.next() == ""
 
 

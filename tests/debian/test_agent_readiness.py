@@ -103,9 +103,7 @@ OUTAGES = {
 
 
 @pytest.mark.parametrize("name", OUTAGES)
-def test_who_is_woken_by_an_outage_reads_its_reason(
-    host: tuple[Path, dict[str, str]], tmp_path: Path, name: str
-) -> None:
+def test_an_outage_report_names_its_reason(host: tuple[Path, dict[str, str]], tmp_path: Path, name: str) -> None:
     """The active host has lost its power, and this keeps the other one from taking over."""
     cib = RECORDED.read_text()
     for old, new in (NAT_A_GONE, cases()[name][0]):
@@ -120,7 +118,7 @@ def test_who_is_woken_by_an_outage_reads_its_reason(
 
 
 @pytest.mark.parametrize("name", cases())
-def test_who_could_take_over(host: tuple[Path, dict[str, str]], tmp_path: Path, name: str) -> None:
+def test_which_nodes_could_take_over(host: tuple[Path, dict[str, str]], tmp_path: Path, name: str) -> None:
     (old, new), ready, kind = cases()[name]
     cib = RECORDED.read_text()
     assert old in cib

@@ -44,7 +44,7 @@ class OutOfTime(Exception):
 
     def __init__(self, left: Sequence[Case], of: int) -> None:
         self.names = list(dict.fromkeys(case.id for case in left))
-        super().__init__(f"left out, as the time was over: {len(left)} of {of} ({', '.join(self.names)})")
+        super().__init__(f"skipped, because the time limit expired: {len(left)} of {of} ({', '.join(self.names)})")
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -66,7 +66,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         print(listing(table, chosen))
         return 0
     if os.geteuid() != 0:
-        sys.exit("tests/faults/run: the lab makes namespaces and hosts: run it as root (sudo ./tests/faults/run).")
+        sys.exit("tests/faults/run: the lab needs root, to create namespaces. Run: sudo ./tests/faults/run")
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # clean up after SIGTERM as after Ctrl-C
     played: list[Result] = []
     if passed and not chosen:
@@ -115,7 +115,7 @@ def _play_on_a_pair(play: Callable[..., None], played: list[Result], options: ar
                 names.writelines(f"fault {name}\n" for name in over.names)
         return 1
     except (FabricError, HostError, LabError, TrafficError, OSError, StageError, PlaybookFailed) as error:
-        print(f"tests/faults/run: the pair could not be built, or not be made sound again: {error}", file=sys.stderr)
+        print(f"tests/faults/run: the cluster could not be deployed or restored: {error}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
         return INTERRUPTED
@@ -293,7 +293,7 @@ def _shrink(stage: Stage, faults: Sequence[Case], options: argparse.Namespace) -
     """Print the shortest suffix of the faults that fails again."""
 
     def fails(size: int) -> bool:
-        print(f"again, on a sound pair: the last {size} of {len(faults)} faults", flush=True)
+        print(f"repeating on a healthy cluster: the last {size} of {len(faults)} faults", flush=True)
         verdicts = []
         for case in faults[-size:]:
             verdicts.append(_play(stage, case, options.out / "again", forget=True).passed)
@@ -325,7 +325,9 @@ def _options(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tests/faults/run", description=__doc__)
     parser.add_argument("case", nargs="*", help="names of cases, rows of the table, or patterns; all by default")
     parser.add_argument("--subset", help="only the cases of a subset in faults.yml: quick, ci or zones")
-    parser.add_argument("--list", action="store_true", help="show the cases, and what is left out, and play none")
+    parser.add_argument(
+        "--list", action="store_true", help="list the cases, and the reasons for those that do not apply"
+    )
     parser.add_argument("--topology", choices=cases.TOPOLOGIES, help="default: elastic_ip, or eni with --fencing")
     parser.add_argument(
         "--services", action="store_true", help="--topology multi_az, with --subset zones unless you select cases"
@@ -338,49 +340,51 @@ def _options(arguments: Sequence[str] | None) -> argparse.Namespace:
         "--hosts", type=int, choices=cases.HOSTS, default=2,
         help="the number of nodes and AZs in multi_az; default: %(default)s",
     )  # fmt: skip
-    parser.add_argument("--fencing", action="store_true", help="with fencing; without it by default")
+    parser.add_argument("--fencing", action="store_true", help="enable fencing")
+    parser.add_argument("--times", type=int, default=1, metavar="N", help="run each case N times; default: %(default)s")
     parser.add_argument(
-        "--times", type=int, default=1, metavar="N", help="play each case so often; default: %(default)s"
+        "--long",
+        type=float,
+        default=0.0,
+        metavar="SECONDS",
+        help="run only the cases that can be sustained, each for this long",
     )
     parser.add_argument(
-        "--long", type=float, default=0.0, metavar="SECONDS", help="only the cases that can last, each for so long"
-    )
-    parser.add_argument(
-        "--old-answers", type=float, default=0.0, metavar="SECONDS", help="EC2 tells how things were so long ago"
+        "--old-answers", type=float, default=0.0, metavar="SECONDS", help="make EC2's reads stale by this many seconds"
     )
     parser.add_argument(
         "--sweep", type=float, nargs=3, metavar=("FIRST", "LAST", "STEP"),
-        help="each case once for each length of its first step that lasts, in seconds: 2 8 0.1",
+        help="run each case for each duration of its first timed step, in seconds: 2 8 0.1",
     )  # fmt: skip
     parser.add_argument("--profile", choices=PROFILES, default="default", help="how AWS behaves; see lab/profiles.py")
-    parser.add_argument("--keep-going", action="store_true", help="go on after a violation")
+    parser.add_argument("--keep-going", action="store_true", help="continue after a violation")
     parser.add_argument(
-        "--forget", action="store_true", help="clean up failed actions at once, instead of waiting for their end (60 s)"
+        "--forget",
+        action="store_true",
+        help="clean up failed actions at once, instead of waiting 60 s for them to expire",
     )
     parser.add_argument(
         "--connections", type=int, default=CONNECTIONS, metavar="N",
         help="the client's long-lived connections, for the topology eni; default: %(default)s",
     )  # fmt: skip
     parser.add_argument(
-        "--minutes", type=float, default=600.0, help="begin no other case after so long, and fail; default: %(default)s"
+        "--minutes", type=float, default=600.0, help="start no case after this time, and fail; default: %(default)s"
     )
-    parser.add_argument("--out", type=Path, default=OUT, help="where results go; default: %(default)s")
-    parser.add_argument("--release", choices=("trixie", "bookworm"), default="trixie", help="the hosts' Debian")
+    parser.add_argument("--out", type=Path, default=OUT, help="the directory for results; default: %(default)s")
+    parser.add_argument("--release", choices=("trixie", "bookworm"), default="trixie", help="the nodes' Debian release")
     parser.add_argument(
         "-e", dest="extra_vars", action="append", default=[], metavar="NAME=VALUE",
-        help="a variable of the collection's for the pair, as for ansible-playbook",
+        help="a variable of the collection, as for ansible-playbook",
     )  # fmt: skip
     parser.add_argument(
         "--nat64", dest="extra_vars", action="append_const", const=NAT64_ON,
         help="enable NAT64, and apply each case's limits to IPv6-only clients too",
     )  # fmt: skip
-    parser.add_argument("--name", default="faults", help="the lab's, for runs side by side; default: %(default)s")
-    parser.add_argument(
-        "--labs", type=int, default=1, metavar="N", help="N pairs side by side, each with its share of the cases"
-    )
-    parser.add_argument("--random", type=int, default=0, metavar="N", help="N faults drawn by a seed, instead of cases")
-    parser.add_argument("--after", type=int, default=0, metavar="N", help="of them, leave out the first N")
-    parser.add_argument("--seed", type=int, default=1, help="of --random; default: %(default)s")
+    parser.add_argument("--name", default="faults", help="the lab's name, for concurrent runs; default: %(default)s")
+    parser.add_argument("--labs", type=int, default=1, metavar="N", help="split the cases between N clusters")
+    parser.add_argument("--random", type=int, default=0, metavar="N", help="run N random faults instead of cases")
+    parser.add_argument("--after", type=int, default=0, metavar="N", help="skip the first N random faults")
+    parser.add_argument("--seed", type=int, default=1, help="the seed of --random; default: %(default)s")
     options = parser.parse_args(arguments)
     if options.services and options.topology not in (None, MULTI_AZ):
         parser.error(f"--services means --topology {MULTI_AZ}, not {options.topology}")
@@ -406,9 +410,9 @@ def _options(arguments: Sequence[str] | None) -> argparse.Namespace:
     if options.old_answers < 0:
         parser.error(f"--old-answers is {options.old_answers:g}: a number of seconds, such as 2")
     if options.labs < 1 or (options.labs > 1 and options.random):
-        parser.error(f"--labs is {options.labs}: one at least, and exactly one with --random")
+        parser.error(f"--labs is {options.labs}: it must be at least 1, and exactly 1 with --random")
     if options.times < 1:
-        parser.error(f"--times is {options.times}: each case is played once at least")
+        parser.error(f"--times is {options.times}: it must be at least 1")
     options.end = time.monotonic() + options.minutes * 60
     options.variant = "on" if options.fencing else "off"
     return options

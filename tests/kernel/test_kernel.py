@@ -189,7 +189,7 @@ def events(host: NatHost, router: str, server: str, address: str) -> list[str]:
 
 
 @pytest.mark.parametrize("rules", ["nftables", "services"])
-def test_other_rules_tell_one_event_of_a_short_connection(host: NatHost, rules: str) -> None:
+def test_other_rules_emit_one_event_for_a_short_connection(host: NatHost, rules: str) -> None:
     with router_between(host, rules):
         assert len(events(host, "ip netns exec router", "ip netns exec server", SERVER)) == 1
 

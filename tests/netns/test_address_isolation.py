@@ -113,7 +113,7 @@ def test_by_a_vpn_on_the_host_its_addresses_are_reached(host: DataPath, address:
 
 
 @pytest.mark.parametrize("command", ["services"], indirect=True)
-def test_the_hosts_addresses_in_their_tunnel_are_nobody_elses(
+def test_the_nodes_tunnel_addresses_are_reachable_only_through_the_tunnel(
     host: DataPath, by_the_interface: Callable[[str], None]
 ) -> None:
     """Clients have a default route to the interface, so they need no trick to ask for them."""

@@ -64,7 +64,7 @@ def wait_for_looks(world: World, number: int) -> None:
     wait_for(lambda: len(world.actions(mark)) >= number, 60, f"{number} calls of the check")
 
 
-def test_drift_is_found_told_and_gone(checked: Checked) -> None:
+def test_drift_is_detected_reported_and_cleared(checked: Checked) -> None:
     assert checked.watch("start").returncode == 0
     wait_for_looks(checked.world, 1)
     assert checked.monitor().returncode == 0
@@ -113,7 +113,7 @@ def test_an_api_that_is_down_is_no_drift(checked: Checked) -> None:
         time.sleep(0.5)
 
 
-def test_a_host_without_the_interface_rehearses_to_take_it_and_tells_nothing(world: World, checked: Checked) -> None:
+def test_the_standby_dry_runs_a_failover_and_reports_nothing(world: World, checked: Checked) -> None:
     assert checked.watch("start").returncode == 0
     checked.set_check(True)
     checked.wait_for_monitor(190)

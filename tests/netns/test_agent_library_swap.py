@@ -82,7 +82,7 @@ def test_a_process_follows_the_link_once(tmp_path: Path) -> None:
     assert [text for text in said if not is_whole(text)] == []
 
 
-def test_what_an_earlier_release_has_started_keeps_its_library(tmp_path: Path) -> None:
+def test_a_process_from_an_earlier_release_keeps_its_library(tmp_path: Path) -> None:
     ocf, work = tmp_path / "ocf", tmp_path / "operator"
     agents = install_released(RELEASES[0], ocf)
     (work / "logs").mkdir(parents=True)

@@ -142,7 +142,7 @@ def test_a_missing_blackhole_is_degraded(world: World) -> None:
     assert "no blackhole default" in monitored.stderr
 
 
-def test_damage_that_start_can_mend_is_mended_in_place(world: World) -> None:
+def test_start_repairs_damage_in_place_where_it_can(world: World) -> None:
     assert world.agent("a", "start").returncode == 0
     world.in_host("a", "ip", "link", "set", LINK, "down")
     world.in_host("a", "ip", "rule", "del", "iif", LINK)

@@ -128,7 +128,7 @@ def test_without_repair_what_only_the_command_knows_is_a_failure(world: World, p
     assert path.calls() == ["check"]
 
 
-def test_what_cannot_be_repaired_is_a_failure_with_both_reasons(world: World, path: DataPath) -> None:
+def test_a_failed_repair_is_a_failure_with_both_reasons(world: World, path: DataPath) -> None:
     path.path.write_text(path.path.read_text().replace("apply)", "apply) echo no such luck >&2; exit 4;; never)"))
     world.in_host("a", "iptables", "-F")
     code, reason = monitor(world, path)
@@ -145,7 +145,7 @@ def test_a_command_that_does_not_work_moves_nothing(world: World, path: DataPath
     assert "check ended with 3" in reason
 
 
-def test_repairs_that_do_not_last_are_told(world: World, path: DataPath) -> None:
+def test_repairs_that_do_not_last_are_reported(world: World, path: DataPath) -> None:
     codes = []
     for _ in range(3):
         world.in_host("a", "ip", "addr", "flush", "dev", LINK)

@@ -86,7 +86,7 @@ def test_its_day(world: World, watch: Watch) -> None:
     assert watch.writes() == ["update 0", "update 1", "update 0", "update 1", "update 0", "delete", "delete"]
 
 
-def test_a_host_that_stands_still_is_told_from_one_that_gave_the_interface_up(world: World, watch: Watch) -> None:
+def test_a_stalled_node_is_distinguished_from_one_that_released_the_eni(world: World, watch: Watch) -> None:
     """Without a bound on the time: an endless patience shows which of the two was seen."""
     assert watch.run("start", patience_ms="600000").returncode == 0
     assert world.agent("a", "start").returncode == 0
@@ -166,7 +166,7 @@ def test_an_earlier_release_that_comes_back_gets_its_own_daemon(
     assert set(watch.writes()) == {"update 0"}
 
 
-def test_a_release_whose_watcher_cannot_start_is_told(
+def test_a_release_whose_watcher_cannot_start_is_reported(
     world: World, watch: Watch, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as before:

@@ -88,7 +88,7 @@ def test_the_command_finds_what_it_has_loaded(host: DataPath, command: Path) -> 
     assert (done.returncode, done.stdout, done.stderr) == (0, "", "")
 
 
-def test_its_routing_looks_like_the_kernels_own(host: DataPath, command: Path) -> None:
+def test_its_routing_matches_the_kernels_own(host: DataPath, command: Path) -> None:
     """systemd-networkd removes all others' rules and routes whenever it configures a link."""
     rules = host.shell("host", "ip -details rule show priority 100").stdout.splitlines()
     routes = host.shell("host", "ip -details route show table 100 type blackhole").stdout.splitlines()
@@ -103,7 +103,7 @@ def test_counts_what_passes(host: DataPath, command: Path) -> None:
     assert counters(host, command) == (5, 5, 5)
 
 
-def test_a_client_that_asks_dead_servers_looks_like_one(host: DataPath, command: Path) -> None:
+def test_the_counters_show_a_client_that_connects_to_dead_servers(host: DataPath, command: Path) -> None:
     host.shell("internet", drop("input", 0))
     try:
         assert connect(host, 80) == 0
@@ -125,7 +125,7 @@ def test_a_client_that_asks_dead_servers_looks_like_one(host: DataPath, command:
         (drop("postrouting", 400), True),
     ],
 )
-def test_what_is_dropped_on_the_host_shows(host: DataPath, command: Path, rule: str, left: bool) -> None:
+def test_the_counters_show_packets_dropped_on_the_node(host: DataPath, command: Path, rule: str, left: bool) -> None:
     host.shell("host", rule)
     assert connect(host, 80) == 0
     asked, went_on, answered = counters(host, command)
@@ -145,7 +145,7 @@ def test_a_route_that_leads_nowhere_shows(host: DataPath, command: Path) -> None
     assert (left, answered) == (0, 0)
 
 
-def test_what_is_not_for_the_internet_does_not_count(host: DataPath, command: Path) -> None:
+def test_traffic_that_is_not_for_the_internet_is_not_counted(host: DataPath, command: Path) -> None:
     for address in ("10.0.2.1", ENI_ADDRESS, LINK_LOCAL):
         client = host.tcp("client", CLIENTS[0])
         client.settimeout(0.1)

@@ -84,5 +84,7 @@ def test_rules_that_come_later_count_and_those_that_went_do_not(
     assert said(namespaces, commands["nftables"], f"iptables -A {rule}", later=f"iptables -D {rule}") in NO_REASON
 
 
-def test_who_asks_for_it_has_it_beside_any_rules(namespaces: DataPath, commands: dict[str, Path]) -> None:
+def test_an_explicit_setting_keeps_the_fast_path_despite_other_rules(
+    namespaces: DataPath, commands: dict[str, Path]
+) -> None:
     assert said(namespaces, commands["asked"], "iptables -A FORWARD -j ACCEPT") in NO_REASON

@@ -140,7 +140,7 @@ def test_others_rules_stay_behind_the_pairs(host: DataPath, commands: dict[str, 
     assert ruleset(host) == before
 
 
-def test_others_rules_neither_cut_clients_off_nor_let_strangers_in(host: DataPath, commands: dict[str, Path]) -> None:
+def test_foreign_rules_neither_block_clients_nor_admit_other_sources(host: DataPath, commands: dict[str, Path]) -> None:
     add_others(host)
     host.shell("host", f"iptables -I FORWARD -s {SERVERS[0]} -j ACCEPT")
     host.load(commands["iptables"])
@@ -153,7 +153,7 @@ def test_others_rules_neither_cut_clients_off_nor_let_strangers_in(host: DataPat
         inside.recv(1)
 
 
-def test_what_the_hosts_send_each_other_comes_before_others_rules(host: DataPath, commands: dict[str, Path]) -> None:
+def test_cluster_traffic_is_accepted_before_foreign_rules(host: DataPath, commands: dict[str, Path]) -> None:
     add_others(host)
     host.load(commands["iptables"])
     host.ip("internet", "address add 10.0.1.12/32 dev eth0")
@@ -183,7 +183,7 @@ def test_a_user_can_block_an_address_for_clients(host: DataPath, commands: dict[
         ("-D evernat-forward -d 169.254.0.0/16 -j DROP", "-t filter -A evernat-forward -d 169.254.0.0/16 -j DROP"),
     ],
 )
-def test_what_is_missing_is_named_and_comes_back(
+def test_missing_rules_are_named_and_restored(
     host: DataPath, commands: dict[str, Path], damage: str, missing: str
 ) -> None:
     command = commands["iptables"]

@@ -106,7 +106,7 @@ print(json.dumps({name: value for _gateway, name, value, _unit, _at in told}))
 """
 
 
-def test_cloudwatch_is_told_the_same(host: Host) -> None:
+def test_cloudwatch_gets_the_same_counts(host: Host) -> None:
     with ThreadPoolExecutor(2) as pool:
         server = pool.submit(
             run, "ip", "netns", "exec", host.vpc, "timeout", "25", "python3", "-c", ANSWER, check=False

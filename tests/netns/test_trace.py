@@ -72,7 +72,7 @@ def chain(hook: str, rule: str = "", policy: str = "accept", priority: int = 10)
         "a switch",
     ],
 )  # fmt: skip
-def test_it_names_who_is_in_the_way(host: Host, cut: str, mend: str, told: str) -> None:
+def test_the_blocking_rule_is_named(host: Host, cut: str, mend: str, told: str) -> None:
     host.shell(cut)
     try:
         assert told in host.trace()
@@ -91,7 +91,7 @@ def test_the_loss_of_some_connections_is_reported(host: Host) -> None:
         host.shell(mend, host.vpc)
 
 
-def test_no_answer_is_told_from_a_packet_that_stayed(host: Host) -> None:
+def test_a_missing_reply_is_distinguished_from_a_packet_that_never_left(host: Host) -> None:
     cut, mend = chain("input", policy="drop")
     host.shell(cut, host.vpc)
     try:

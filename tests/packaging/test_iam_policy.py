@@ -66,12 +66,12 @@ def test_only_with_fencing_a_host_may_stop_the_other_one(may: May, fencing: str)
     assert may("DescribeInstanceAttribute", "*") is (fencing == "aws")
 
 
-def test_a_host_may_look_at_what_stands_round_its_interface(may: May) -> None:
+def test_a_node_may_describe_the_resources_around_its_eni(may: May) -> None:
     for action in ("DescribeRouteTables", "DescribeNetworkAcls", "DescribeSecurityGroups", "DescribeInstanceStatus"):
         assert may(action, "*")
 
 
-def test_nobody_else_is_stopped_and_nothing_else_is_done_to_an_instance(may: May) -> None:
+def test_no_other_instance_can_be_stopped_and_no_other_instance_action_is_allowed(may: May) -> None:
     assert not may("StopInstances", f"{ARN}instance/{STRANGER}")
     for action in ("TerminateInstances", "StartInstances", "RebootInstances", "ModifyInstanceAttribute", "CreateTags"):
         for host in (*HOSTS, STRANGER):

@@ -126,7 +126,7 @@ def test_the_end_of_site_is_as_the_manual_shows_it() -> None:
     assert re.fullmatch(".+".join(fixed), shown)
 
 
-def test_each_trouble_has_a_section_for_who_is_on_call() -> None:
+def test_each_problem_has_a_runbook_section() -> None:
     keys = re.findall(r'^    "?([\w-]+)"?: \(', (LIBRARY / "health" / "catalog.py").read_text(), re.M)
     kinds = [key.lower().replace("_", "-") for key in keys]  # some are constants
     assert len(kinds) > 15

@@ -70,7 +70,7 @@ def expressions(path: Path) -> str:
 
 
 @pytest.mark.parametrize("role", NAMES)
-def test_what_may_come_as_a_text_is_read_as_it_is_meant(role: str) -> None:
+def test_values_that_may_arrive_as_strings_are_converted(role: str) -> None:
     """`-e name=false` gives a text, which is true. A text or a number is the same either way."""
     options = {name: option for spec in specs(role).values() for name, option in spec["options"].items()}
     types = {
@@ -86,7 +86,7 @@ def test_what_may_come_as_a_text_is_read_as_it_is_meant(role: str) -> None:
 
 
 @pytest.mark.parametrize("role", NAMES)
-def test_the_spec_says_what_the_defaults_do(role: str) -> None:
+def test_the_spec_matches_the_defaults(role: str) -> None:
     options = {name: option for spec in specs(role).values() for name, option in spec["options"].items()}
     defaults = load(ROLES / role / "defaults" / "main.yml")
     required = {name for name, option in options.items() if option.get("required")}
@@ -104,7 +104,7 @@ def test_the_spec_says_what_the_defaults_do(role: str) -> None:
 
 
 @pytest.mark.parametrize("role", NAMES)
-def test_the_readme_has_the_variables_as_the_spec_says(role: str) -> None:
+def test_the_readme_lists_the_variables_of_the_spec(role: str) -> None:
     assert role_readme.written(role) == role_readme.table(role), "write it: python3 tests/support/docs/role_readme.py"
 
 
@@ -116,7 +116,7 @@ def test_the_spec_names_each_option_that_an_entry_point_reads(role: str, entry: 
     assert read_by(role, entry) <= set.union(*entries)
 
 
-def test_what_is_read_is_found() -> None:
+def test_variables_in_use_are_found() -> None:
     assert {"cluster_egress_url", "cluster_eni_ip", "cluster_timeout"} <= read_by("cluster", "verify")
     assert {"cluster_token", "cluster_stickiness"} <= read_by("cluster", "main")
 

@@ -116,7 +116,7 @@ def test_the_tarball_holds_the_product_alone(tarball: Path) -> None:
     assert held == product | {MANIFEST, FILES}
 
 
-def test_what_is_installed_is_what_the_manifest_says(installed: Path) -> None:
+def test_the_installed_files_match_the_manifest(installed: Path) -> None:
     run(installed, "ansible-galaxy", "collection", "verify", "--offline", "evernat.aws")
 
 

@@ -141,7 +141,7 @@ def test_a_switchover_without_its_routes_fails(run, failure, after, moves):
     assert "path" not in world.nodes["a"].members["a"].attributes  # the source has diagnosed no failure
 
 
-def test_a_switchover_that_cannot_be_verified_says_so(run):
+def test_a_switchover_that_cannot_be_verified_reports_that(run):
     world = run(Fault("internet outage", seconds=60), SWITCHOVER)
     assert "could not be verified" in report(world)["remark"]
 

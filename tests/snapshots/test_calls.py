@@ -22,7 +22,7 @@ def account() -> Iterator[Account]:
 
 
 @pytest.mark.parametrize("pair", PAIRS)
-def test_what_aws_is_asked_for(pair: str, account: Account) -> None:
+def test_aws_calls(pair: str, account: Account) -> None:
     account.begin()
     PAIRS[pair](account)
     compare(f"aws-{pair}", account.text())

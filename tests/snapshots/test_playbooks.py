@@ -41,27 +41,27 @@ def notes(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
         yield played
 
 
-def test_what_modules_do(tmp_path: Path) -> None:
+def test_module_behavior(tmp_path: Path) -> None:
     compare("modules", called(tmp_path))
 
 
-def test_what_commands_print() -> None:
+def test_command_output() -> None:
     compare("commands", printed())
 
 
-def test_what_the_dashboard_asks_for() -> None:
+def test_dashboard_queries() -> None:
     panels = json.loads((ROOT / "roles/monitoring/files/grafana.json").read_text())["panels"]
     asked = [f"{panel['title']}: {target['expr']}\n" for panel in panels for target in panel.get("targets", ())]
     compare("dashboard", "".join(asked))
 
 
 @pytest.mark.parametrize(("file", "playbook"), WRITTEN.items())
-def test_what_is_written_on_a_host(file: str, playbook: str, notes: Notes) -> None:
+def test_files_written_on_a_node(file: str, playbook: str, notes: Notes) -> None:
     compare(f"host-{file}", written(notes(playbook)[:-1], "nat-a"))
 
 
 @pytest.mark.parametrize("playbook", [name for name in SCENES if name not in TRIALS])
-def test_what_a_playbook_does(playbook: str, notes: Notes) -> None:
+def test_playbook_tasks(playbook: str, notes: Notes) -> None:
     _judge(playbook, notes)
 
 
@@ -86,7 +86,7 @@ def test_egress_ips_without_clients_get_empty_sets_and_no_route_tables(playbook:
 
 
 @pytest.mark.parametrize("playbook", TRIALS)
-def test_what_a_trial_does(playbook: str, notes: Notes) -> None:
+def test_trial_tasks(playbook: str, notes: Notes) -> None:
     _judge(playbook, notes)
 
 

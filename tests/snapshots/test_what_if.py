@@ -33,12 +33,12 @@ def aws() -> Iterator[Aws]:
         yield emulator
 
 
-def test_what_the_roles_do_if(tmp_path: Path) -> None:
+def test_roles_in_unusual_states(tmp_path: Path) -> None:
     compare("what-if-roles", printed_by("expressions", tmp_path))
 
 
 @pytest.mark.parametrize("name", ACCOUNTS)
-def test_what_the_actions_do_if(name: str, aws: Aws, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_actions_in_unusual_states(name: str, aws: Aws, monkeypatch: pytest.MonkeyPatch) -> None:
     account = WhatIf(aws, monkeypatch)
     account.begin()
     ACCOUNTS[name](account)

@@ -39,7 +39,7 @@ def host(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, dict[str, str]
 
 
 def as_old(cib: str) -> str:
-    """What Pacemaker 2.1 can read."""
+    """Convert a CIB to the schema that Pacemaker 2.1 can read."""
     cib = cib.replace("pacemaker-4.0", "pacemaker-3.8").replace("3.20.0", "3.16.2")
     cib = cib.replace('in_ccm="0" crmd="0"', 'in_ccm="false" crmd="offline"')
     return re.sub(r'in_ccm="\d+" crmd="\d+"', 'in_ccm="true" crmd="online"', cib)

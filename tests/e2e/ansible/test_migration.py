@@ -165,7 +165,7 @@ def test_the_gateway_goes_and_the_users_address_stays_in_a_failover(
     assert record.survived() == ALL, record.died()
 
 
-def test_the_way_back_leaves_the_user_his_address(vpc: Vpc, gateways_address: str, users_address: str) -> None:
+def test_the_way_back_keeps_the_users_address(vpc: Vpc, gateways_address: str, users_address: str) -> None:
     gateway = vpc.make_gateway(gateways_address)
     for record in vpc.watched(lambda: vpc.lead(vpc.tables, NatGatewayId=gateway)):
         assert record.egress_addresses() == [users_address, gateways_address]

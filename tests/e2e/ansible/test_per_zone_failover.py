@@ -137,7 +137,7 @@ def test_the_playbook_frees_a_host_and_brings_its_service_home(services: Service
     assert services.holders() == {"nat-a": "nat-a", "nat-b": "nat-b"}
 
 
-def test_a_route_that_leads_to_the_other_host_harms_nobody(services: Services) -> None:
+def test_a_route_to_the_peer_causes_no_downtime(services: Services) -> None:
     lab = services.lab
     table = lab.account.zones[0].private_route_table_id
     own, other = (

@@ -82,7 +82,7 @@ def test_a_cut_between_two_of_the_zones_moves_nothing_and_is_named(services: Ser
     assert "cut" not in told[1]
 
 
-def test_the_last_host_serves_its_own_clients_and_those_it_stands_in_for(services: Services) -> None:
+def test_the_last_node_serves_its_own_clients_and_those_it_is_the_standby_for(services: Services) -> None:
     lab = services.lab
     first, second, _third = lab.pair()
 

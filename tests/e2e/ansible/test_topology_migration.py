@@ -84,7 +84,7 @@ def test_they_move_back_while_both_pairs_stand(kinds: TwoKinds) -> None:
     assert_moved(records, [[old, kinds.address_of("nat-a")], [old, kinds.address_of("nat-b")]])
 
 
-def test_nobody_notices_that_the_other_pair_goes(kinds: TwoKinds) -> None:
+def test_removing_the_other_cluster_causes_no_downtime(kinds: TwoKinds) -> None:
     records = kinds.watched(lambda: kinds.play("teardown", kinds.one, "-e", "teardown_wait=0"))
     assert [record.egress_addresses() for record in records] == [
         [kinds.address_of(name)] for name in ("nat-a", "nat-b")

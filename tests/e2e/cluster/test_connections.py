@@ -47,7 +47,9 @@ def test_a_planned_switchover_there_and_back_costs_no_connection(pair: PairUnder
     assert "cli-" not in pair.run(first, "cibadmin", "--query", "--scope=constraints")
 
 
-def test_without_a_replica_the_move_is_made_and_the_record_says_what_died(pair: PairUnderTest) -> None:
+def test_without_a_replica_the_switchover_succeeds_and_the_record_lists_the_lost_connections(
+    pair: PairUnderTest,
+) -> None:
     """What happens to each takeover of those who do not replicate."""
     before = pair.holder
     for instance_id in pair.lab.pair():

@@ -67,7 +67,7 @@ def is_silent(namespace: str, kind: socket.SocketKind, address: str, port: int) 
 
 
 @pytest.mark.parametrize("kind", [socket.SOCK_STREAM, socket.SOCK_DGRAM], ids=["tcp", "udp"])
-def test_what_comes_unasked_reaches_neither_hosts_nor_clients(pair: PairUnderTest, kind: socket.SocketKind) -> None:
+def test_unsolicited_packets_reach_neither_nodes_nor_clients(pair: PairUnderTest, kind: socket.SocketKind) -> None:
     lab = pair.lab
     with (
         packets_from(lab.fabric.namespace(pair.holder), STRANGER) as arrived,

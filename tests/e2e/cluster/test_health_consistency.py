@@ -106,7 +106,7 @@ def judges(built: PairUnderTest) -> Iterator[dict[str, Told]]:
 
 
 @pytest.mark.parametrize("name", [*IN_AWS, *ON_HOSTS])
-def test_all_who_judge_see_it_in_the_same_words(judges: dict[str, Told], name: str) -> None:
+def test_all_health_reports_use_the_same_words(judges: dict[str, Told], name: str) -> None:
     _unused, kind, words = {**IN_AWS, **ON_HOSTS}[name]
     said = judges[name]
     assert f'kind="{kind}"' in said["metrics"]

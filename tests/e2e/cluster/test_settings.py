@@ -50,7 +50,7 @@ def stopped_since(pair: PairUnderTest, mark: int) -> list[str]:
     return [call.params["InstanceId.1"] for call in changes_since(pair, mark) if call.action == "StopInstances"]
 
 
-def test_check_mode_says_what_would_change_and_writes_nothing(pair: PairUnderTest) -> None:
+def test_check_mode_reports_the_changes_and_writes_nothing(pair: PairUnderTest) -> None:
     mark = pair.lab.aws.calls.mark()
     checked = pair.playbook("site", "--check", "--diff", *NEW)
     changed = {name.rpartition(" : ")[2] for name in checked.changed_tasks()}
@@ -62,7 +62,7 @@ def test_check_mode_says_what_would_change_and_writes_nothing(pair: PairUnderTes
     assert devices(pair) == {}
 
 
-def test_a_new_key_and_token_and_fencing_disturb_nobody(pair: PairUnderTest) -> None:
+def test_a_new_key_and_token_and_fencing_lose_no_packet(pair: PairUnderTest) -> None:
     """Corosync is restarted for the key, and told of the token."""
     # What a cleanup has found running, Pacemaker would restart for new settings. So this is a start of its own.
     pair.switch_over(pair.standby)
@@ -106,7 +106,7 @@ become_method = su
 OTHER_HOST = {"ansible_all_ipv4_addresses": ["10.0.1.9"], "ansible_memtotal_mb": 1}
 
 
-def test_a_second_run_changes_nothing_and_disturbs_nobody(
+def test_a_second_run_changes_nothing_and_loses_no_packet(
     pair: PairUnderTest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Whatever ansible.cfg says, and with the facts of hosts in its cache that had these names before."""
@@ -125,7 +125,7 @@ def test_a_second_run_changes_nothing_and_disturbs_nobody(
     assert record.lost == 0, f"{record.lost} of {record.sent} packets were lost"
 
 
-def test_what_an_interrupted_run_has_written_takes_effect_with_the_next_one(pair: PairUnderTest) -> None:
+def test_the_files_of_an_interrupted_run_take_effect_in_the_next_run(pair: PairUnderTest) -> None:
     """On one host the files are newer than what conntrackd and Corosync have read."""
     pair.run(pair.standby, "touch", "/etc/conntrackd/conntrackd.conf", "/etc/corosync/corosync.conf")
     with pair.moves() as moves:
@@ -137,7 +137,7 @@ def test_what_an_interrupted_run_has_written_takes_effect_with_the_next_one(pair
     pair.wait_replicated()
 
 
-def test_secrets_are_in_no_log_and_readable_by_nobody_else(pair: PairUnderTest) -> None:
+def test_secrets_are_in_no_log_and_readable_only_by_root(pair: PairUnderTest) -> None:
     for instance_id in pair.lab.pair():
         mode = pair.run(instance_id, "stat", "--format=%a %U %s", "/etc/corosync/authkey").split()
         assert mode == ["400", "root", "256"]

@@ -159,7 +159,7 @@ def told(pair: PairUnderTest, host: str) -> list[dict[str, Any]]:
 
 
 @pytest.mark.parametrize("name", CUTS)
-def test_an_outage_is_told_within_two_minutes(pair: PairUnderTest, name: str) -> None:
+def test_an_outage_is_reported_within_two_minutes(pair: PairUnderTest, name: str) -> None:
     cut, words = CUTS[name]
     host = pair.holder
     with Client(pair) as client, pair.moves() as moves:

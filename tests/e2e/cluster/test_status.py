@@ -150,7 +150,7 @@ def test_a_trouble_is_named_in_one_line(pair: PairUnderTest, name: str) -> None:
 
 
 @BOTH
-def test_a_sound_pair_has_nothing_to_say(pair: PairUnderTest) -> None:
+def test_a_healthy_cluster_reports_no_problem(pair: PairUnderTest) -> None:
     for host in (pair.holder, pair.standby):
         told = status(pair, host)
         assert told["troubles"] == []
@@ -163,7 +163,7 @@ def test_a_sound_pair_has_nothing_to_say(pair: PairUnderTest) -> None:
 
 
 @BOTH
-def test_who_looks_during_a_takeover_is_told_to_wait(pair: PairUnderTest) -> None:
+def test_status_during_a_failover_advises_waiting(pair: PairUnderTest) -> None:
     """Never that no host may have the interface: whoever reads that begins to attach by hand."""
     standby, told = pair.standby, list[dict[str, Any]]()
     pair.lab.power_cut(pair.holder)

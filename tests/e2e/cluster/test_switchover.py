@@ -20,7 +20,7 @@ def constraints(pair: PairUnderTest) -> str:
     return pair.run(pair.holder, "cibadmin", "--query", "--scope", "constraints")
 
 
-def test_check_mode_says_what_would_move_and_moves_nothing(pair: PairUnderTest) -> None:
+def test_check_mode_reports_the_switchover_and_moves_nothing(pair: PairUnderTest) -> None:
     mark, before = pair.lab.aws.calls.mark(), constraints(pair)
     there, back = pair.name(pair.holder), pair.name(pair.standby)
     with pair.moves() as moves:
@@ -63,7 +63,7 @@ GROUPED = """
 """
 
 
-def test_a_playbook_of_the_users_can_tell_the_hosts_apart(pair: PairUnderTest, tmp_path: Path) -> None:
+def test_a_users_playbook_can_distinguish_the_active_node_from_the_standby(pair: PairUnderTest, tmp_path: Path) -> None:
     """Whether or not they have something to upgrade."""
     playbook = tmp_path / "mine.yml"
     playbook.write_text(GROUPED)

@@ -38,7 +38,7 @@ def test_its_client_sees_what_ours_sees(pair: PairUnderTest) -> None:
     assert left_of_trial(pair.lab) == []
 
 
-def test_what_a_killed_trial_has_left_goes_with_the_next(pair: PairUnderTest) -> None:
+def test_the_next_trial_removes_the_leftovers_of_a_killed_one(pair: PairUnderTest) -> None:
     def kill(line: str) -> None:
         if "Wait until all connections of the client are open" in line:
             raise Killed

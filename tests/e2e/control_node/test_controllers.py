@@ -217,7 +217,7 @@ def test_the_other_kind_of_pair(controller: Controller) -> None:
     controller.type(begin, PLAY[-1])
 
 
-def test_a_commit_is_installed_as_the_manual_says(controller: Controller) -> None:
+def test_a_commit_is_installed_as_documented(controller: Controller) -> None:
     lines = [line for _page, place, line in manual.commands() if place == "in-clone"]
     assert sum(line.startswith("ansible-galaxy collection install ") for line in lines) == 2
     assert "evernat.aws:" in controller.type("rm -rf ~/.ansible", *lines)

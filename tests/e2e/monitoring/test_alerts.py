@@ -180,7 +180,7 @@ def test_events_arrive_without_a_writable_disk(watched: Watched, state: str) -> 
         assert f"/var/lib/evernat/events is {state}" in pair.run(standby, "evernat", "status", check=False)
 
 
-def test_a_move_is_told_for_a_while(watched: Watched) -> None:
+def test_a_failover_raises_a_temporary_alert(watched: Watched) -> None:
     watched.pair.run(
         watched.pair.holder, "crm_resource", "--resource", watched.pair.resource, "--move", "--lifetime", "PT5S"
     )
@@ -201,7 +201,7 @@ def test_every_panel_of_the_dashboard_has_numbers(watched: Watched) -> None:
     assert empty == []
 
 
-def test_the_webhook_was_told_of_all_that(watched: Watched) -> None:
+def test_the_webhook_received_all_events(watched: Watched) -> None:
     told = watched.webhook.told
     events = [event["event"] for event in told]
     assert {"host-lost", "host-joined", "serves", "gave-up"} <= set(events)

@@ -48,14 +48,14 @@ def play(installed: Path, tmp_path: Path) -> Play:
 
 
 @pytest.mark.parametrize(("host", "told"), [("nat-a", "is active."), ("nat-b", "is the standby for nat-a.")])
-def test_verify_finds_a_sound_pair_sound(play: Play, host: str, told: str) -> None:
+def test_verify_passes_a_healthy_cluster(play: Play, host: str, told: str) -> None:
     run = play("verify", SOUND, host)
     assert run.rc == 0, run.output
     assert f"{host}: {told}" in run.output
     assert run.changed == 0
 
 
-def test_verify_fails_for_each_trouble_in_the_judges_words(play: Play) -> None:
+def test_verify_fails_for_each_problem_with_the_text_from_status(play: Play) -> None:
     run = play("verify", {**SOUND, "evernat": said(trouble("maintenance", ""), trouble("host-standby", "nat-b"))})
     assert run.rc != 0
     assert "nat-a: the pair is maintenance. Fix: mend maintenance." in words(run)
@@ -82,7 +82,7 @@ def test_a_verification_can_be_skipped_as_site_does_in_check_mode(play: Play) ->
     assert run.rc == 0, run.output
 
 
-def test_what_a_host_says_of_itself_is_said_once(play: Play) -> None:
+def test_a_nodes_own_problem_is_reported_once(play: Play) -> None:
     """The other host knows less of it."""
     run = play("verify", {**SOUND, "evernat": said(trouble("ec2", "nat-b"))}, "nat-a,nat-b")
     assert run.rc != 0
@@ -90,7 +90,7 @@ def test_what_a_host_says_of_itself_is_said_once(play: Play) -> None:
     assert "nat-a: nat-b is ec2" not in words(run)
 
 
-def test_what_passes_by_itself_is_given_the_time_to(play: Play, tmp_path: Path) -> None:
+def test_a_transient_problem_gets_time_to_clear(play: Play, tmp_path: Path) -> None:
     """As a watcher that has just started."""
     passing = said(trouble("unguarded", "nat-b", passes=True))
     late = f"if [ -e {tmp_path}/seen ]; then {said()}\nelse touch {tmp_path}/seen; {passing}\nfi"
@@ -100,13 +100,13 @@ def test_what_passes_by_itself_is_given_the_time_to(play: Play, tmp_path: Path) 
     assert "nat-a: nat-b is unguarded" in words(run)
 
 
-def test_verify_says_when_the_judge_does_not_answer(play: Play) -> None:
+def test_verify_reports_that_status_does_not_respond(play: Play) -> None:
     run = play("verify", {**SOUND, "evernat": "echo no such file >&2; exit 127"}, cluster_timeout=8)
     assert run.rc != 0
     assert "nat-a: `evernat status` could not read the cluster state. no such file" in words(run)
 
 
-def test_verify_says_when_the_slow_check_may_not_look(play: Play) -> None:
+def test_verify_reports_that_the_drift_check_is_denied(play: Play) -> None:
     denied = "echo ocf-exit-reason:not authorized to perform ec2:DescribeRouteTables >&2; exit 1"
     run = play("verify", {**SOUND, "resource.d/evernat/watch": denied})
     assert run.rc != 0
@@ -136,7 +136,7 @@ def test_verify_asks_whether_this_host_may_fence(play: Play, tmp_path: Path) -> 
     assert told == ["action=monitor", "region=eu-west-1", "hosts=i-0aaaaaaaaaaaaaaaa,i-0bbbbbbbbbbbbbbbb"]
 
 
-def test_verify_says_when_this_host_may_not_fence(play: Play, tmp_path: Path) -> None:
+def test_verify_reports_that_this_node_may_not_fence(play: Play, tmp_path: Path) -> None:
     denied = "echo UnauthorizedOperation: not authorized to perform ec2:StopInstances >&2; exit 1"
     agent = {"fence_evernat_gone": f"cat >/dev/null; {denied}"}  # whoever leaves its input unread may be killed by it
     run = play("verify", {**SOUND, **agent}, **FENCED, __cluster_fence_agent=str(tmp_path / "fence_evernat_gone"))
@@ -166,7 +166,7 @@ def test_fencing_that_would_not_end_well_is_refused_first(play: Play, given: dic
         assert play("check_settings", {}, **given).rc == 0
 
 
-def test_hosts_that_cannot_be_told_apart_are_not_fenced(play: Play) -> None:
+def test_nodes_that_cannot_be_distinguished_are_not_fenced(play: Play) -> None:
     run = play("check_settings", {}, cluster_fencing="aws")
     assert run.rc != 0
     assert "both of cluster_nodes need an instance_id (i-...) of their own, and they have none and none." in words(run)
@@ -181,7 +181,7 @@ def test_hosts_that_cannot_be_told_apart_are_not_fenced(play: Play) -> None:
         ({"cluster_path_holddown": -1}, "cluster_path_holddown is -1: it must be from 0"),
     ],
 )
-def test_what_looks_after_the_interface_is_judged_first(play: Play, given: dict[str, Any], said: str) -> None:
+def test_the_resource_agents_are_checked_first(play: Play, given: dict[str, Any], said: str) -> None:
     run = play("check_settings", {}, **given)
     assert run.rc != 0
     assert said in words(run)

@@ -98,7 +98,7 @@ def test_settings_that_keep_their_schema_are_changed_all_the_same(play: Play, tm
         ({"evernat": "echo no such file >&2; exit 127"}, "`evernat status` reports: no such file"),
     ],
 )
-def test_a_wait_that_ends_says_what_it_waited_for(
+def test_an_expired_wait_names_what_it_waited_for(
     play: Play, tmp_path: Path, commands: dict[str, str], said: str
 ) -> None:
     run = play("nat_cluster", {**wanted(tmp_path), "timeout": 1}, **commands)

@@ -174,7 +174,7 @@ def test_the_second_run_changes_nothing_also_while_the_interface_is_held(site: S
         assert re.search(rf'"name": "nat-{name}", "address": "10.0.1.[0-9]+", "second_address": "{address}"', told)
 
 
-def test_drift_is_told_in_check_mode_and_repaired_without_touching_the_attachment(site: Site) -> None:
+def test_drift_is_reported_in_check_mode_and_repaired_without_touching_the_attachment(site: Site) -> None:
     eni, host = site.eni(), site.hosts()[0]
     for interface in (eni["NetworkInterfaceId"], *(item["NetworkInterfaceId"] for item in host["NetworkInterfaces"])):
         site.ec2.modify_network_interface_attribute(NetworkInterfaceId=interface, SourceDestCheck={"Value": True})
@@ -273,7 +273,7 @@ def test_a_host_that_is_protected_keeps_the_pair(site: Site) -> None:
     assert site.writes(mark) == ["ModifyInstanceAttribute"]
 
 
-def test_check_mode_tells_what_would_go(site: Site) -> None:
+def test_check_mode_lists_the_resources_to_delete(site: Site) -> None:
     (address,) = site.elastic_ips()
     mark = site.aws.calls.mark()
     run = site.play("evernat.aws.teardown", "--check")

@@ -44,12 +44,12 @@ def ssh_from(site: Site) -> set[Any]:
         ),
     ],
 )
-def test_what_cannot_be_derived_is_asked_for(site: Site, changes: dict[str, Any], sentence: str) -> None:
+def test_values_that_cannot_be_derived_are_required(site: Site, changes: dict[str, Any], sentence: str) -> None:
     mark = site.aws.calls.mark()
     assert_refused(site, site.provision(check=False, **THREE_VALUES | changes), mark, sentence)
 
 
-def test_without_clients_nobody_needs_a_nat(site: Site) -> None:
+def test_a_cluster_without_clients_is_refused(site: Site) -> None:
     unused = site.ec2.create_route_table(VpcId=site.account.vpc_id)["RouteTable"]["RouteTableId"]
     mark = site.aws.calls.mark()
     run = site.provision(check=False, **THREE_VALUES, provision_route_table_ids=[unused])
@@ -90,7 +90,7 @@ def test_a_second_run_changes_nothing(site: Site) -> None:
     assert site.writes(mark) == []
 
 
-def test_whoever_runs_it_from_elsewhere_may_log_in(site: Site, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_run_from_another_address_is_allowed_to_log_in(site: Site, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(site.egress, "seen", "198.51.100.9")
     site.provision(**THREE_VALUES)
     assert ssh_from(site) == {"198.51.100.9/32"}

@@ -31,7 +31,7 @@ provision_admin_cidrs: 10.0.0.1/33
 """
 
 
-def test_five_mistakes_are_told_at_once(site: Site, tmp_path: Path) -> None:
+def test_five_mistakes_are_reported_at_once(site: Site, tmp_path: Path) -> None:
     mark = site.aws.calls.mark()
     run = site_with(site, tmp_path, FIVE.format(subnet=site.account.public_subnet_id))
     said = (

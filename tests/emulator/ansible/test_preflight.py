@@ -188,7 +188,7 @@ def test_tags_that_a_policy_demands_and_clients_that_are_neighbours(emulated: Si
     assert "VPC Block Public Access (block-ingress)" in " ".join(told.output.split())
 
 
-def test_a_controller_that_may_not_log_in_is_told(
+def test_a_control_node_that_may_not_log_in_is_reported(
     emulated: Site, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setattr(emulated.egress, "seen", "198.51.100.9")
@@ -223,7 +223,7 @@ def test_a_vpc_of_another_account_gets_all_but_its_routes(emulated: Site, monkey
     assert asked not in " ".join(again.output.split())
 
 
-def test_an_elastic_ip_that_stays_behind_is_told(emulated: Site) -> None:
+def test_an_elastic_ip_that_is_left_behind_is_reported(emulated: Site) -> None:
     allow = {"Effect": "Allow", "Action": "*", "Resource": "*"}
     deny = {"Effect": "Deny", "Action": "iam:CreateRole", "Resource": "*"}
     with emulated.user_with({"Version": "2012-10-17", "Statement": [allow, deny]}):

@@ -32,7 +32,7 @@ def images(site: Site) -> list[str]:
     return sorted(image["Name"] for image in site.ec2.describe_images(Owners=["self"], Filters=OF_PAIR)["Images"])
 
 
-def test_check_mode_says_what_it_would_do(site: Site) -> None:
+def test_check_mode_reports_the_planned_changes(site: Site) -> None:
     provision(site)
     mark = site.aws.calls.mark()
     run = replace_hosts(site, "--check")
@@ -110,7 +110,7 @@ def test_a_host_without_a_group_is_built_afresh(site: Site) -> None:
     assert len(site.ec2.describe_network_interfaces(Filters=kept)["NetworkInterfaces"]) == 2
 
 
-def test_who_does_not_want_it_keeps_the_hosts(site: Site) -> None:
+def test_opting_out_keeps_the_instances(site: Site) -> None:
     before = {name: host["InstanceId"] for name, host in hosts(site).items()}
     replace_hosts(site, is_wanted=False)
     assert (groups(site), images(site)) == ({}, ["nat-b 0a1b"])  # from which it runs

@@ -73,7 +73,7 @@ def test_hosts_that_are_not_described_in_full_are_named(zones: Site, change: Any
     assert zones.writes(mark) == []
 
 
-def test_what_describes_one_interface_is_refused(zones: Site) -> None:
+def test_floating_eni_settings_are_refused(zones: Site) -> None:
     run = zones.provision(check=False, **pair(zones, provision_eni_ip="10.0.1.100"))
     assert "provision_eni_ip is for a single-AZ cluster" in " ".join(run.output.split())
 

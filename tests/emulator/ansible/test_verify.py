@@ -65,7 +65,7 @@ def verify(pair: Site, folder: Path, *arguments: str, **commands: str) -> Any:
 
 @pytest.mark.usefixtures("fixed_revision")
 @pytest.mark.parametrize("arguments", [(), ("--check",)])
-def test_a_sound_pair_takes_few_lines(pair: Site, tmp_path: Path, arguments: tuple[str, ...]) -> None:
+def test_the_report_of_a_healthy_cluster_is_short(pair: Site, tmp_path: Path, arguments: tuple[str, ...]) -> None:
     run = verify(pair, tmp_path, *arguments)
     assert run.rc == 0, run.output
     lines = run.output.splitlines()

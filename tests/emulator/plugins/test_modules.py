@@ -97,7 +97,7 @@ def made_calls(aws: Account, mark: int) -> list[str]:
     return [call.action for call in aws.aws.calls.mutating(mark)]
 
 
-def test_check_mode_writes_nothing_and_tells_what_the_move_then_does(aws: Account, play: Play) -> None:
+def test_check_mode_writes_nothing_and_predicts_the_move(aws: Account, play: Play) -> None:
     eni, first, second = held_pair(aws)
     allocation = aws.ec2.allocate_address(Domain="vpc")
     aws.ec2.associate_address(AllocationId=allocation["AllocationId"], NetworkInterfaceId=eni)
@@ -150,7 +150,7 @@ def test_detach_and_from_instance_id(aws: Account, play: Play) -> None:
     assert made_calls(aws, mark) == ["DetachNetworkInterface"]
 
 
-def test_what_ec2_would_refuse_is_refused_before_the_first_write(aws: Account, play: Play) -> None:
+def test_a_move_that_ec2_would_refuse_is_refused_before_the_first_write(aws: Account, play: Play) -> None:
     eni, first, second = held_pair(aws)
     (far,) = aws.launch(SubnetId=aws.new_subnet("10.0.9.0/24", "eu-west-1b"))
     (full,) = aws.launch()
@@ -416,7 +416,7 @@ def test_missing_credentials_or_region_are_named(aws: Account, play: Play) -> No
     assert "requires a region" in result["msg"]
 
 
-def test_all_that_aws_knows_of_a_pair_is_told(aws: Account, play: Play) -> None:
+def test_all_aws_facts_of_a_cluster_are_returned(aws: Account, play: Play) -> None:
     tags = [{"Key": "evernat:pair", "Value": "nat"}, {"Key": "Name", "Value": "nat"}]
     eni = aws.new_interface(TagSpecifications=[{"ResourceType": "network-interface", "Tags": tags}])
     other = aws.new_interface(
@@ -468,7 +468,7 @@ def test_all_that_aws_knows_of_a_pair_is_told(aws: Account, play: Play) -> None:
     assert (place["pairs"], place["objects"]["interfaces"], len(place["objects"]["all_interfaces"])) == ([], [], 2)
 
 
-def test_the_policies_of_the_hosts_roles_are_told(aws: Account, play: Play) -> None:
+def test_the_policies_of_the_instance_roles_are_returned(aws: Account, play: Play) -> None:
     tags = [{"Key": "evernat:pair", "Value": "nat"}]
     aws.new_interface(TagSpecifications=[{"ResourceType": "network-interface", "Tags": tags}])
     statement = {"Effect": "Allow", "Action": "s3:Get*", "Resource": "*"}

@@ -130,7 +130,7 @@ def writes(aws: Account, mark: int) -> list[str]:
     return [call.action for call in aws.aws.calls.mutating(mark)]
 
 
-def test_what_cannot_be_undone_comes_last(pair: Pair) -> None:
+def test_irreversible_steps_come_last(pair: Pair) -> None:
     mark = pair.aws.aws.calls.mark()
     result = remove(pair.aws)
     assert result["changed"]
@@ -146,7 +146,7 @@ def test_what_cannot_be_undone_comes_last(pair: Pair) -> None:
     assert writes(pair.aws, mark) == []
 
 
-def test_it_tells_first_what_goes_and_check_mode_changes_nothing(pair: Pair) -> None:
+def test_the_deletions_are_listed_first_and_check_mode_changes_nothing(pair: Pair) -> None:
     mark = pair.aws.aws.calls.mark()
     told = remove(pair.aws, check_mode=True)
     assert writes(pair.aws, mark) == []
@@ -217,7 +217,7 @@ def borrow_profile(pair: Pair) -> str:
     ],
     ids=["termination", "stop", "terminate", "route", "release", "reverse DNS", "group", "rule", "profile"],
 )
-def test_what_would_end_it_half_way_is_named_before_any_change(pair: Pair, prepare: Callable[[Pair], str]) -> None:
+def test_obstacles_to_the_removal_are_reported_before_any_change(pair: Pair, prepare: Callable[[Pair], str]) -> None:
     expected = prepare(pair)
     mark = pair.aws.aws.calls.mark()
     with pytest.raises(Failure) as caught:
@@ -226,7 +226,7 @@ def test_what_would_end_it_half_way_is_named_before_any_change(pair: Pair, prepa
     assert writes(pair.aws, mark) == []
 
 
-def test_all_reasons_are_told_at_once(pair: Pair) -> None:
+def test_all_reasons_are_reported_at_once(pair: Pair) -> None:
     expected = [prepare(pair) for prepare in (protect("DisableApiStop"), borrow_group, name_group_in_a_rule)]
     with pytest.raises(Failure) as caught:
         remove(pair.aws, check_mode=True)
@@ -272,7 +272,7 @@ def test_the_users_addresses_stay(pair: Pair) -> None:
     assert told[-1] == f"not {', '.join(sorted(left)[:2])} and {sorted(left)[2]}: they stay yours"
 
 
-def test_clients_who_have_another_way_keep_it(pair: Pair) -> None:
+def test_clients_with_another_route_keep_it(pair: Pair) -> None:
     """Also if a host takes them back while the other one goes already, as it does in two zones."""
     elsewhere = pair.aws.new_interface()
     there = {"RouteTableId": pair.tables[0], "DestinationCidrBlock": DEFAULT}
@@ -326,7 +326,7 @@ def start_trial(aws: Account) -> None:
     aws.ec2.associate_address(AllocationId=address, NetworkInterfaceId=eni)
 
 
-def test_what_a_trial_has_left_goes_too_also_without_the_pair(pair: Pair) -> None:
+def test_leftovers_of_a_trial_are_removed_even_without_the_cluster(pair: Pair) -> None:
     start_trial(pair.aws)
     remove(pair.aws)
     assert pair.left() == []

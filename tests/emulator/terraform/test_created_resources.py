@@ -45,7 +45,7 @@ OF_PROVIDER = (
 
 
 @pytest.mark.parametrize("name", ["vpc"])
-def test_what_an_example_makes(name: str, tmp_path: Path) -> None:
+def test_the_resources_that_an_example_creates(name: str, tmp_path: Path) -> None:
     file = HERE / f"made-{name}.txt"
     main = copy_example(tmp_path / "user", name) / "main.tf"
     main.write_text(re.sub(r"(?m)^  failover .*\n", "", main.read_text()))

@@ -72,7 +72,7 @@ def state(process: subprocess.Popen[bytes]) -> str:
     return Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()[0]
 
 
-def test_an_action_is_told_from_its_starter_and_from_other_ones() -> None:
+def test_an_action_is_distinguished_from_its_parent_and_from_other_actions() -> None:
     commands = {
         1: ["/sbin/init"],
         2: ["/bin/sh", "/usr/lib/ocf/resource.d/evernat/eni", "start"],
@@ -85,7 +85,7 @@ def test_an_action_is_told_from_its_starter_and_from_other_ones() -> None:
     assert actions(commands, "stop") == []
 
 
-def test_a_start_stands_still_from_the_answer_on_that_tells_it_that_the_interface_is_free(
+def test_a_start_is_halted_at_the_response_that_shows_the_eni_as_free(
     scene: Scene, lab: PretendedLab, agent: subprocess.Popen[bytes], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     timer = Mock()
@@ -123,7 +123,7 @@ def test_a_start_is_overtaken(scene: Scene, lab: PretendedLab, agent: subprocess
     assert lab.attachment == A
 
 
-def test_why_a_start_could_not_be_overtaken_is_told(
+def test_the_reason_why_a_start_could_not_be_overtaken_is_reported(
     scene: Scene, lab: PretendedLab, agent: subprocess.Popen[bytes]
 ) -> None:
     lab.run(B, "start", agent.pid)

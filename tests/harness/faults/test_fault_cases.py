@@ -53,7 +53,7 @@ def test_each_playbook_that_is_waited_for_has_its_task() -> None:
     assert [name for name in named if f"- name: {name}\n" not in tasks] == []
 
 
-def test_the_readme_tells_what_a_case_can_say() -> None:
+def test_the_readme_documents_every_key_of_a_case() -> None:
     example = (case.FOLDER / "README.md").read_text().partition("```yaml\n")[2].partition("```")[0]
     ((name, data),) = yaml.safe_load(example).items()
     first, second = case.parse(data, name, "eni")
@@ -67,7 +67,7 @@ def test_the_readme_tells_what_a_case_can_say() -> None:
     assert first.expect["on"].holder == "same"
 
 
-def test_what_is_not_said_is_the_strictest() -> None:
+def test_omitted_expectations_default_to_the_strictest() -> None:
     (one,) = parsed(GOOD.partition("expect:")[0] + "expect: {moves: 0}")
     assert one.expect["off"] == Expect(least_moves=0, most_moves=0, holder="same", outage=(), lost=0, flows="all")
 
@@ -79,7 +79,7 @@ def test_with_fencing_some_things_differ() -> None:
     assert one.expect["on"].holder == "peer"
 
 
-def test_who_is_fenced_is_said_for_the_variant_with_fencing() -> None:
+def test_the_fenced_node_belongs_to_the_fencing_variant() -> None:
     (one,) = parsed(GOOD + "fencing: {fenced: holder}")
     assert (one.expect["off"].fenced, one.expect["on"].fenced) == ("nobody", "holder")
     with pytest.raises(CaseError, match="fenced is 'both', not one of nobody, holder, standby, one"):
@@ -96,7 +96,7 @@ def test_vary_makes_a_case_of_each_combination() -> None:
     assert cases[3].steps[0].options == {"daemon": "watcher"}
 
 
-def test_vary_leaves_alone_what_a_step_says_itself() -> None:
+def test_vary_does_not_override_a_steps_own_option() -> None:
     text = GOOD.replace("at: holder, ", "").replace("expect:", "  - freeze: {at: standby}\nexpect:")
     cases = parsed(text.replace("steps:", "vary: {at: [holder, both]}\nsteps:"))
     assert [[step.at for step in one.steps] for one in cases] == [["holder", "standby"], ["both", "standby"]]
@@ -269,7 +269,7 @@ def test_a_table_of_reasons_is_whole() -> None:
 
 
 @pytest.mark.parametrize("row", ROWS)
-def test_a_row_that_is_missing_is_told(row: str) -> None:
+def test_a_missing_row_is_reported(row: str) -> None:
     reasons = {other: "the lab has no such thing" for other in ROWS if other != row}
     with pytest.raises(CaseError, match=f"row {row} of the fault table has no case, and faults.yml does not say why"):
         case.check(_full(excluded=reasons))
@@ -284,7 +284,7 @@ def test_a_row_that_is_missing_is_told(row: str) -> None:
         (lambda lists: lists["excluded"].update(H1=""), "H1 is left out without a reason"),
     ],
 )
-def test_a_table_that_contradicts_itself_is_told(change: Callable[[dict[str, Any]], None], words: str) -> None:
+def test_a_contradictory_table_is_reported(change: Callable[[dict[str, Any]], None], words: str) -> None:
     lists: dict[str, Any] = {"excluded": dict.fromkeys(ROWS, "the lab has no such thing"), "todo": ()}
     change(lists)
     with pytest.raises(CaseError, match=words):
@@ -300,7 +300,7 @@ def test_a_table_that_contradicts_itself_is_told(change: Callable[[dict[str, Any
         ("", "faults.yml has no cases"),
     ],
 )
-def test_a_file_that_cannot_be_read_is_told(tmp_path: Path, text: str, words: str) -> None:
+def test_an_unreadable_file_is_reported(tmp_path: Path, text: str, words: str) -> None:
     (tmp_path / "faults.yml").write_text(text)
     with pytest.raises(CaseError, match=words):
         case.load(folder=tmp_path)
@@ -309,7 +309,7 @@ def test_a_file_that_cannot_be_read_is_told(tmp_path: Path, text: str, words: st
 # --- the registry -------------------------------------------------------------------------------------------------
 
 
-def test_every_injector_says_what_it_does() -> None:
+def test_every_injector_is_documented() -> None:
     assert [name for name, one in REGISTRY.items() if not one.begin.__doc__] == []
 
 

@@ -73,7 +73,7 @@ def test_a_hand_over_without_a_pause_passes() -> None:
     assert broken(whole([*events, path(A, 12.99, False), path(B, 13.0, True)])) == {}
 
 
-def test_a_late_look_at_the_kernels_is_no_overlap() -> None:
+def test_a_late_kernel_sample_is_no_overlap() -> None:
     """Read late, the new host's link seems to have come before the old one's went; it need not have."""
     events = without(without(takeover(), "path", host=A, link=False), "path", host=B, link=True)
     assert broken(whole([*events, path(B, 13.0, True, late=0.5), path(A, 13.3, False, late=0.9)])) == {}
@@ -130,42 +130,42 @@ def test_a_history_that_lacks_a_line_is_a_violation(number: int) -> None:
         ("phase", "the phases are none"),
     ],
 )
-def test_what_was_not_observed_is_told(kind: str, words: str) -> None:
+def test_missing_observations_are_reported(kind: str, words: str) -> None:
     assert words in broken(without(keep(), kind))["I0"]
 
 
-def test_a_log_of_calls_with_a_gap_is_told() -> None:
+def test_a_gap_in_the_call_log_is_reported() -> None:
     events = [event for event in takeover() if event.get("action") != "DetachNetworkInterface"]
     assert "I0" in broken(history.closed(events[:-1]))
 
 
-def test_a_journal_without_its_beginning_is_told() -> None:
+def test_a_journal_without_its_beginning_is_reported() -> None:
     assert "journal of i-b was not read" in broken(changed(keep(), "journal", 1, begins=False))["I0"]
 
 
-def test_nothing_searched_for_secrets_is_told() -> None:
+def test_a_missing_scan_for_secrets_is_reported() -> None:
     assert "no secret was looked for" in broken(changed(keep(), "searched", files=0))["I0"]
 
 
-def test_lost_events_of_a_kernel_are_told() -> None:
+def test_lost_kernel_events_are_reported() -> None:
     events = whole([*keep(), {"t": 12.0, "kind": "blind", "host": A, "what": "its kernel"}])
     assert broken(events)["I0"] == "events of i-a were lost before +2.00 s: its kernel"
 
 
-def test_a_client_that_stood_still_is_told() -> None:
+def test_a_stalled_client_is_reported() -> None:
     assert "the client itself stood still" in broken(changed(keep(), "client", stalls=[[11.0, 14.0]]))["I0"]
 
 
-def test_a_client_that_ended_early_is_told() -> None:
+def test_a_client_that_ended_early_is_reported() -> None:
     assert "not throughout" in broken(changed(keep(), "client", ended=15.0))["I0"]
 
 
-def test_a_kernel_that_was_looked_at_too_late_is_told() -> None:
+def test_a_kernel_that_was_sampled_too_late_is_reported() -> None:
     events = whole([*without(keep(), "path", host=B), path(B, FAULT + 1, False)])
     assert broken(events) == {"I0": "nothing is known of the kernel of i-b before the fault"}
 
 
-def test_a_holder_that_did_not_serve_before_is_told() -> None:
+def test_a_holder_that_was_not_active_before_the_fault_is_reported() -> None:
     events = without(keep(), "path", host=A)
     assert "did not serve before the fault" in broken(whole([*events, path(A, 0.0, False), path(A, 9.0, True)]))["I0"]
 
@@ -201,7 +201,7 @@ def test_ec2_attaches_twice() -> None:
     assert "while i-a had it" in broken(events)["I1"]
 
 
-def test_nobody_holds_it_at_the_end() -> None:
+def test_no_active_node_at_the_end_is_a_violation() -> None:
     events = whole([*keep(), {"t": 26.0, "kind": "attachment", "instance": None}])
     assert "at the end no instance has the interface" in broken(events)["I1"]
 
@@ -295,12 +295,12 @@ def test_no_move_where_one_has_to_be() -> None:
     assert broken(events)["I3"] == "the interface was attached 0 times, not 1: never"
 
 
-def test_what_the_operator_attaches_is_no_move() -> None:
+def test_an_attachment_by_the_operator_is_no_failover() -> None:
     events = whole([*keep(), call("operator", 12.0, "AttachNetworkInterface", InstanceId=A)])
     assert broken(events) == {}
 
 
-def test_what_the_case_waits_for_in_vain() -> None:
+def test_an_unmet_condition_is_a_violation() -> None:
     waited = {"t": 15.0, "kind": "awaited", "until": "moved", "seconds": 4.0, "held": True}
     assert broken(whole([*keep(), waited])) == {}
     found = broken(whole([*keep(), {**waited, "held": False}]))
@@ -365,7 +365,7 @@ def test_not_running_while_it_serves() -> None:
         assert "(not running), while the host had its link up" in found["I5"]
 
 
-def test_a_start_that_says_not_running() -> None:
+def test_a_start_that_returns_not_running() -> None:
     assert "which no start may" in broken(whole([*keep(), operation(B, 12.0, "start", 7, began=11.0)]))["I5"]
 
 
@@ -427,7 +427,7 @@ def test_a_secret_in_a_log() -> None:
     assert broken(whole([*keep(), shown])) == {"I8": "the journal of i-a shows the Token of i-a"}
 
 
-def test_a_pair_that_is_never_sound_again() -> None:
+def test_a_cluster_that_never_recovers() -> None:
     events = without(without(keep(), "phase", name="sound"), "phase", name="clean")
     assert broken(events) == {"I9": "the pair was not sound until 7.0 s after the healing"}
 
@@ -439,11 +439,11 @@ def _recovered(seconds: float, expect: Expect | None = None) -> list[Event]:
     return changed(whole(events), "client", ended=HEALED + seconds + 2)
 
 
-def test_a_pair_that_is_sound_in_time() -> None:
+def test_a_cluster_that_recovers_in_time() -> None:
     assert broken(_recovered(59.9)) == {}
 
 
-def test_a_pair_that_is_sound_too_late() -> None:
+def test_a_cluster_that_recovers_too_late() -> None:
     assert broken(_recovered(60.1)) == {"I9": "the pair was sound only 60.1 s after the healing"}
 
 
@@ -544,7 +544,7 @@ def test_a_host_that_was_stopped_ends_no_operation() -> None:
         (whole([*fenced(), power(A, 20.5, False), power(A, 22.0, True)]), "from +10.50 s to +11.00 s"),
     ],
 )
-def test_who_was_fenced_though_nobody_should(events: list[Event], words: str) -> None:
+def test_unexpected_fencing_is_a_violation(events: list[Event], words: str) -> None:
     assert words in broken(events)["I11"]
 
 
@@ -557,7 +557,7 @@ def test_a_stop_in_steady_state() -> None:
     assert broken(events) == {"I6": "i-a called StopInstances at -1.00 s, in steady state"}
 
 
-def test_the_operator_has_time_to_start_who_was_stopped() -> None:
+def test_the_operator_has_time_to_start_a_stopped_instance() -> None:
     def sound_after(events: list[Event]) -> list[Event]:
         later = {"sound": HEALED + 100, "clean": HEALED + 100, "over": HEALED + 105}
         moved = [{**event, "t": later.get(event.get("name", ""), event["t"])} for event in events]
@@ -596,7 +596,7 @@ def test_a_fresh_attachment_of_the_other_host_is_left_alone() -> None:
         assert "I12" not in broken(whole([*takeover(), fair]))
 
 
-def test_who_was_fenced_is_dead() -> None:
+def test_a_fenced_node_counts_as_dead() -> None:
     events = changed([*takeover(), detach(11.7, force=True)], "run", fencing="on")
     assert "I12" not in broken(events)
 

@@ -43,12 +43,12 @@ def test_an_operation_is_its_request_and_its_result() -> None:
     assert journal == {"t": 3.5, "kind": "journal", "host": "i-a", "lines": 2, "begins": False}
 
 
-def test_a_recurring_monitor_tells_no_beginning() -> None:
+def test_a_recurring_monitor_logs_no_beginning() -> None:
     (operation, _) = told((3.5, "", " notice: Result of monitor operation for eni on nat-a: Not running"))
     assert (operation["began"], operation["rc"]) == (None, 7)
 
 
-def test_an_operation_without_a_result_is_told() -> None:
+def test_an_operation_without_a_result_is_reported() -> None:
     (unanswered, _) = told((1.0, "", " notice: Requesting local execution of stop operation for eni on nat-a"))
     assert unanswered == {"t": 1.0, "kind": "unanswered", "host": "i-a", "resource": "eni", "task": "stop"}
 
@@ -164,7 +164,7 @@ def test_each_of_the_three_can_go(packet: bytes, left: DataPath) -> None:
         b"not a message",
     ],
 )
-def test_what_others_do_changes_nothing(packet: bytes) -> None:
+def test_unrelated_kernel_events_change_nothing(packet: bytes) -> None:
     assert state_after(UP, packet).is_live
 
 
@@ -185,7 +185,7 @@ def test_a_dump_that_the_kernel_refuses_is_an_error() -> None:
 
 
 @pytest.mark.root
-def test_a_real_kernel_is_followed_also_when_its_namespace_is_made_anew() -> None:
+def test_a_real_kernel_is_followed_after_its_namespace_is_recreated() -> None:
     space = f"faults-{os.getpid()}"
     seen: list[tuple[DataPath, float, float]] = []
     blind: list[str] = []
@@ -256,7 +256,7 @@ def test_the_delays_of_fencing_bound_the_outage() -> None:
         (TOTEM, CIB.replace("180s", "3 minutes"), "the timeout of eni start is '3 minutes'"),
     ],
 )
-def test_a_timer_that_is_not_told_is_an_error(totem: str, cib: str, words: str) -> None:
+def test_a_missing_timer_is_an_error(totem: str, cib: str, words: str) -> None:
     with pytest.raises(stage.StageError, match=words):
         stage.timing_of(totem, ET.fromstring(cib))
 
@@ -397,7 +397,7 @@ def shown(*played: results.Result) -> str:
     return report.page(played, {"L2": "It is <random>."}, ["H7"], "fencing: off")
 
 
-def test_the_page_is_sound_and_shows_every_case_once() -> None:
+def test_the_page_is_well_formed_and_shows_every_case_once() -> None:
     bad = results.of(whole([*keep(), outage(12.0, 12.5, 50)]), "x", 1.0)
     root = ET.fromstring(shown(results.of(takeover(), "a", 1.0), bad, bad).partition("\n")[2].replace("&nbsp;", " "))
     rows = root.findall("./body/table")[0].findall("tr")
@@ -409,7 +409,7 @@ def test_the_page_is_sound_and_shows_every_case_once() -> None:
     assert cells[1].count("I2: 50 of 2600 packets were lost") == 2
 
 
-def test_what_is_not_known_is_no_figure() -> None:
+def test_an_unknown_value_is_not_shown_as_a_figure() -> None:
     """A history that was cut off says nothing of moves and packets: 0 would be a good result."""
     page = shown(results.of(keep()[:10], "x", 1.0)).partition("\n")[2].replace("&nbsp;", " ")
     *_, row = ET.fromstring(page).findall("./body/table")[0].findall("tr")
@@ -472,7 +472,7 @@ def test_a_name_that_means_nothing_is_an_error() -> None:
         list(names("H1-powercut"))
 
 
-def test_what_was_called_is_counted_by_the_hosts() -> None:
+def test_calls_are_counted_by_node() -> None:
     result = results.of(whole([*keep(), call("operator", 12.0, "AttachNetworkInterface")]), "x", 1.0)
     assert result.moves == 0
 

@@ -56,11 +56,11 @@ def scene(pair: PretendedPair) -> Scene:
         (Usage(8, 20 * MIB, 10), ["it is process 8, and was 7"]),
     ],
 )
-def test_a_daemon_that_grows_is_told(after: Usage, words: list[str]) -> None:
+def test_a_daemon_that_grows_is_reported(after: Usage, words: list[str]) -> None:
     assert list(growth(Usage(7, 20 * MIB, 10), after)) == words
 
 
-def test_the_kernel_tells_what_a_process_has() -> None:
+def test_a_processs_resources_are_read_from_the_kernel() -> None:
     own = daemons.usage(os.getpid())
     assert own.memory > MIB
     assert own.files > 2
@@ -106,7 +106,7 @@ def test_a_host_gets_its_own_key_back_also_if_the_case_breaks_off(scene: Scene, 
     assert restarted == ["stop pacemaker", "restart corosync", "start pacemaker"] * 2
 
 
-def test_networkd_is_told_of_the_floating_link_and_restarted(scene: Scene, pair: PretendedPair) -> None:
+def test_networkd_is_configured_for_the_floating_link_and_restarted(scene: Scene, pair: PretendedPair) -> None:
     with REGISTRY["networkd"].on(scene, "holder", {}):
         pass
     assert pair.commands[-2:] == [f"{A}: networkctl reconfigure ens6", f"{A}: systemctl restart systemd-networkd"]

@@ -125,7 +125,7 @@ def test_the_interface_goes_to_an_instance_that_is_none_of_the_pair(scene: Scene
     assert lab.aws.snapshot().instances[stranger].state == "terminated"
 
 
-def test_a_pair_that_takes_the_interface_from_a_stranger_is_told(scene: Scene) -> None:
+def test_taking_the_eni_from_an_unrelated_instance_is_reported(scene: Scene) -> None:
     with (
         pytest.raises(LabError, match="the pair took the interface"),
         REGISTRY["eni_moved_away"].on(scene, None, {}),

@@ -204,7 +204,7 @@ def test_a_case_leaves_a_history_that_is_whole(pair: PretendedPair, tmp_path: Pa
     assert events[0]["spans"] == spans
 
 
-def test_what_happens_meanwhile_is_in_the_history(pair: PretendedPair, tmp_path: Path) -> None:
+def test_events_during_a_case_are_in_the_history(pair: PretendedPair, tmp_path: Path) -> None:
     """A line of a journal that was written while the case ran is found by its pattern; one from before is not."""
     pair.lab.hosts[B].log("watch(watch)", "barred: too early")
     played = Stage(pair, "off")
@@ -222,7 +222,9 @@ def test_what_happens_meanwhile_is_in_the_history(pair: PretendedPair, tmp_path:
 
 
 @pytest.mark.parametrize("fencing", ["off", "on"])
-def test_with_fencing_the_operator_starts_who_was_stopped(pair: PretendedPair, tmp_path: Path, fencing: str) -> None:
+def test_with_fencing_the_operator_starts_the_stopped_instance(
+    pair: PretendedPair, tmp_path: Path, fencing: str
+) -> None:
     data = {"title": "The ring is cut", "steps": ["cut_ring"], "expect": {"moves": 0}}
     (cut,) = case.parse({**data, "fencing": {}}, "N1-ring-cut", "eni")
     events = Stage(pair, fencing).play(cut, tmp_path / "history.jsonl")
@@ -243,7 +245,7 @@ def test_a_case_that_breaks_off_leaves_no_whole_history(pair: PretendedPair, tmp
     assert pair.lab.taps == []
 
 
-def test_what_is_waited_for_in_vain_is_a_violation_not_an_error(pair: PretendedPair, tmp_path: Path) -> None:
+def test_an_unmet_condition_is_a_violation_not_an_error(pair: PretendedPair, tmp_path: Path) -> None:
     waiting = {"cut_ring": {"until": "alone", "within": 0.1}}
     data = {"title": "The ring is cut", "steps": [waiting], "expect": {"moves": 0}}
     result = runner._play(Stage(pair, "off"), case.parse(data, "N1-ring-cut")[0], tmp_path)
@@ -252,7 +254,7 @@ def test_what_is_waited_for_in_vain_is_a_violation_not_an_error(pair: PretendedP
     assert "it was not 'alone'" in violation
 
 
-def test_a_pair_that_stays_broken_is_told(pair: PretendedPair, tmp_path: Path) -> None:
+def test_a_cluster_that_stays_broken_is_reported(pair: PretendedPair, tmp_path: Path) -> None:
     pair.told = ClusterState(frozenset({"a"}), ("a",), 1, ())
     events = Stage(pair, "off").play(ring_cut(), tmp_path / "history.jsonl", sound_within=0.5)
     result = results.of(events, "history.jsonl", seconds=1.0)
@@ -349,7 +351,7 @@ def test_a_pair_that_cannot_be_built_fails_the_command(
     assert command("--labs", "2") == 1
 
 
-def test_who_ends_the_command_gets_what_was_played(
+def test_an_interrupted_run_keeps_its_results_so_far(
     command: Callable[..., int], pair: PretendedPair, tmp_path: Path
 ) -> None:
     def cut(*arguments: Any) -> int:

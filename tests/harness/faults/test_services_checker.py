@@ -94,7 +94,7 @@ def test_good_histories_pass() -> None:
     assert broken(takeover()) == {}
 
 
-def test_a_result_tells_the_moves_and_the_outage() -> None:
+def test_a_result_has_the_failovers_and_the_downtime() -> None:
     result = results.of(takeover(), "history.jsonl", 30.0)
     assert (result.verdict, result.moves, result.lost) == ("passed", 1, 301)
     assert result.outage == pytest.approx(3.01)
@@ -308,14 +308,14 @@ def test_the_third_hosts_clients_have_a_bound_of_their_own() -> None:
     assert broken(ring(events, replace(both_lost, third=("detection", "move")))) == {}
 
 
-def test_a_host_that_takes_what_it_does_not_stand_in_for() -> None:
+def test_a_node_that_takes_an_egress_ip_without_being_its_standby() -> None:
     """The first host may serve the third one's clients, and not the second one's."""
     take = call(A, 12.0, "AssociateAddress", AllocationId=f"eipalloc-{B}")
     events = ring([*takeover(), take], replace(TAKEOVER, most_moves=2))
     assert broken(events) == {"I13": "i-a took nat-b at +2.00 s, and is neither its home nor its stand-in"}
 
 
-def test_connections_may_die_only_where_the_case_says() -> None:
+def test_connections_may_break_only_where_the_case_allows_it() -> None:
     def dead(of: str, expect: Expect) -> dict[str, str]:
         events = ring(takeover(), expect)
         return broken(

@@ -79,7 +79,7 @@ def scene_of(holder: str, *homes: str, pair: Any = None) -> ServicesScene:
     return ServicesScene.about(holder, pair, ring_of(*homes))
 
 
-def test_the_standby_is_the_host_that_stands_in_for_the_holder() -> None:
+def test_the_standby_is_the_failover_target_of_the_holder() -> None:
     words = ("holder", "standby", "third", "both", "all")
     assert [scene_of("a", "a", "b", "c").hosts(at) for at in words] == [
         ["a"], ["b"], ["c"], ["a", "b"], ["a", "b", "c"],
@@ -138,7 +138,7 @@ def packet(port: int, data: bytes) -> bytes:
     return header + struct.pack("!HHHH", 5000, port, 8 + len(data), 0) + data
 
 
-def test_a_clients_probe_is_told_from_other_packets() -> None:
+def test_a_clients_probe_is_distinguished_from_other_packets() -> None:
     assert probe_in(packet(ECHO_PORT, struct.pack("!Q", 7))) == ("198.51.100.1", 5000, 7)
     assert probe_in(packet(53, struct.pack("!Q", 7))) is None
     assert probe_in(packet(ECHO_PORT, b"x")) is None
@@ -182,7 +182,7 @@ def test_a_ring_of_three_has_cases_of_its_own() -> None:
         ({"hosts": []}, r"hosts is \[\], not a list"),
     ],
 )
-def test_a_case_says_how_many_hosts_it_needs(changes: dict[str, Any], words: str) -> None:
+def test_a_case_declares_how_many_nodes_it_needs(changes: dict[str, Any], words: str) -> None:
     data = {"title": "It fails", "steps": [{"freeze": {"at": "third"}}], "expect": {"moves": 0}}
     with pytest.raises(case.CaseError, match=words):
         case.parse({**data, **changes}, "Z1-fails")

@@ -12,7 +12,7 @@ def sample(number: int, path: str, instructions: float, load: str = "out") -> Sa
     return Sample(round=number, path=path, load=load, instructions=instructions)
 
 
-def test_what_a_wire_needs_is_subtracted_within_a_round() -> None:
+def test_the_cost_of_a_direct_link_is_subtracted_within_a_round() -> None:
     samples = [
         sample(0, "wire", 100),
         sample(0, "iptables", 1100),

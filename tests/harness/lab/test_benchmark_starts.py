@@ -44,7 +44,7 @@ def test_a_failed_start_lasts_until_the_stop_after_it_is_done() -> None:
     assert failures_in(lines, 0.0) == [1.5, 1.5]
 
 
-def test_what_ec2_refuses_within_a_start_lasts_until_the_last_refusal_is_behind_it() -> None:
+def test_ec2_refusals_within_a_start_count_until_the_last_one() -> None:
     assert refusals_in(journal(REFUSED), 0.0) == [pytest.approx(1.35)]
     assert refusals_in(journal(REFUSED), 8.1) == refusals_in(journal(JOURNAL), 0.0) == []
 

@@ -93,7 +93,7 @@ def test_runs_are_summed_up_by_contender_and_fault() -> None:
     assert found["peer"][FREEZE]["outage_ms"] == {"n": 0}
 
 
-def test_where_ours_is_slower_is_said() -> None:
+def test_results_in_which_evernat_is_slower_are_reported() -> None:
     summed = sums([run("ours", 300), run("fast", 200), run("slow", 400), run("dead", None)], PAIRS, [POWER_CUT])
     assert above(summed, "ours", ["slow", "dead", "nobody"]) == []
     found = above(summed, "ours", ["fast"])
@@ -126,7 +126,7 @@ def test_a_whole_record_lacks_nothing() -> None:
         ({"runs": [{**asdict(run("ours", 1)), "flows": 0}]}, "ours, power cut: a run without flows"),
     ],
 )
-def test_what_a_record_lacks_is_said(more: dict[str, Any], sentence: str) -> None:
+def test_missing_parts_of_a_record_are_reported(more: dict[str, Any], sentence: str) -> None:
     assert gaps({**record([run("ours", 1)]), **more}, ["ours"], [POWER_CUT], 1) == [sentence]
 
 
@@ -140,7 +140,7 @@ def test_clusters_to_be_compared_have_the_same_timings() -> None:
     assert unequal_timings(contenders(30000), "ours", "nobody") == []
 
 
-def test_a_flow_that_died_is_said() -> None:
+def test_a_broken_flow_is_reported() -> None:
     assert lost_flows(RUNS, "ours") == ["ours, power cut 2: 21 of 22 flows survived"]
     assert lost_flows(RUNS, "peer") == []
 
@@ -157,7 +157,7 @@ def events(*probes: tuple[float, bool]) -> list[dict[str, Any]]:
     ]
 
 
-def test_outages_are_told_from_the_fault_and_added_up() -> None:
+def test_outages_are_counted_from_the_fault_and_added_up() -> None:
     probes = [(0.0, True), (1.1, False), (1.5, True), (1.6, True), (2.0, False), (2.2, True), (4.1, True)]
     told = seen(summarise(events(*probes)), fault=1.0)
     assert told["outages"] == [(100, 501), (1000, 1201)]

@@ -41,11 +41,11 @@ def test_a_run_that_is_not_as_it_should_be_is_named(fault: str, change: dict[str
     assert any(sentence in failure for failure in found["failures"])
 
 
-def test_runs_that_are_missing_are_said() -> None:
+def test_missing_runs_are_reported() -> None:
     found = told([Run(POWER_CUT, 1, "nat-a", **GOOD)], wanted=2, usual_ms=3900)
     assert found["failures"] == ["power cut, 2 zones: 1 of 2 runs"]
 
 
-def test_a_third_zone_that_costs_much_is_said() -> None:
+def test_a_costly_third_az_is_reported() -> None:
     runs = [Run(POWER_CUT, 1, "nat-a", zones, **{**GOOD, "own_ms": own}) for zones, own in ((2, 3600), (3, 4101))]
     assert told(runs, wanted=1, usual_ms=3900)["failures"] == ["the third zone adds 501 ms, and should add 500 at most"]

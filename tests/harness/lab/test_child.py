@@ -37,7 +37,7 @@ def test_it_is_asked_and_answers_until_its_input_is_closed() -> None:
     assert open_files() == before
 
 
-def test_lines_that_come_together_are_told_one_by_one() -> None:
+def test_lines_that_arrive_together_are_returned_one_by_one() -> None:
     with python(TWO_LINES) as child:
         assert [child.line(10), child.line(10)] == ["one", "two"]
     assert child.status() == 3
@@ -52,14 +52,14 @@ def test_one_that_goes_on_without_its_input_is_ended_by_force(script: str, statu
     assert open_files() == before
 
 
-def test_a_line_that_does_not_come_is_told_with_the_command() -> None:
+def test_a_missing_line_is_reported_with_the_command() -> None:
     with python(DEAF, end_seconds=0.2) as child:
         assert child.line(10) == "ready"
         with pytest.raises(ChildError, match=r"time\.sleep.*no line in 0\.\d s \(exit status so far: None\)"):
             child.line(0.1)
 
 
-def test_one_that_has_ended_says_nothing_more() -> None:
+def test_a_child_that_has_exited_returns_no_more_lines() -> None:
     with python("print('last')") as child:
         assert child.line(10) == "last"
         with pytest.raises(ChildError, match="no line in"):

@@ -43,7 +43,7 @@ def traces(name: str) -> list[str]:
     return found
 
 
-def test_what_a_killed_run_left_is_removed_and_the_next_starts() -> None:
+def test_leftovers_of_a_killed_run_are_removed_and_the_next_run_starts() -> None:
     name = lab_name("kill")
     try:
         with Child([sys.executable, "-c", HALF_WAY, name]) as run:

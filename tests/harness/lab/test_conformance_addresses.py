@@ -182,7 +182,7 @@ def test_an_unassigned_address_leaves_its_elastic_ip(aws: Account) -> None:
     assert "AssociationId" not in aws.ec2.describe_addresses(AllocationIds=[allocation])["Addresses"][0]
 
 
-def test_what_cannot_be_unassigned(aws: Account) -> None:
+def test_addresses_that_cannot_be_unassigned(aws: Account) -> None:
     """UnassignPrivateIpAddresses of an address that is not there, or primary: refused. Source: EC2's error codes."""
     eni = aws.new_interface(PrivateIpAddress="10.0.1.50")
     for address in ("10.0.1.51", "10.0.1.50"):

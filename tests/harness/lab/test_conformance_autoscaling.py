@@ -113,7 +113,7 @@ def test_standby_is_left_alone(it: Scaling) -> None:
     assert it.group()["DesiredCapacity"] == 1
 
 
-def test_who_ended_in_standby_is_replaced_after_it(it: Scaling) -> None:
+def test_an_instance_terminated_in_standby_is_replaced_after_it_exits_standby(it: Scaling) -> None:
     """Terminated in Standby: told as healthy, and replaced once it leaves Standby. Source: guide, standby."""
     it.create(it.template())
     first = it.serving()
@@ -146,7 +146,7 @@ def test_a_running_instance_is_attached(it: Scaling) -> None:
     assert it.aws.primary(it.serving(other_than=first)) == it.interface
 
 
-def test_who_cannot_be_attached(it: Scaling) -> None:
+def test_instances_that_cannot_be_attached(it: Scaling) -> None:
     """Not running, in another zone, without its AMI, or one too many. Source: guide, attaching."""
     it.create(it.template(), DesiredCapacity=0)
     stopped, gone, fine, too_many = it.aws.launch(4)
@@ -266,7 +266,9 @@ BAD_TEMPLATES: list[tuple[dict[str, Any], dict[str, Any], str]] = [
 
 
 @pytest.mark.parametrize(("data", "group", "message"), BAD_TEMPLATES)
-def test_what_a_group_refuses(it: Scaling, data: dict[str, Any], group: dict[str, Any], message: str) -> None:
+def test_group_settings_that_are_refused(
+    it: Scaling, data: dict[str, Any], group: dict[str, Any], message: str
+) -> None:
     """CreateAutoScalingGroup with a template that it can't launch: InvalidQueryParameter."""
     nics = [
         {key: it.interface if value == "KEPT" else value for key, value in nic.items()}
@@ -362,7 +364,7 @@ def test_rights_by_a_groups_tag(it: Scaling) -> None:
         node.enter_standby(**wanted, ShouldDecrementDesiredCapacity=True)
 
 
-def test_who_makes_a_group_may_launch_its_template(it: Scaling) -> None:
+def test_creating_a_group_needs_permission_to_launch_its_template(it: Scaling) -> None:
     """CreateAutoScalingGroup: RunInstances and PassRole are checked, too. Source: guide, launch template support."""
     groups = {"Effect": "Allow", "Action": "autoscaling:*", "Resource": "*"}
     launches = {"Effect": "Allow", "Action": "ec2:RunInstances", "Resource": "*"}

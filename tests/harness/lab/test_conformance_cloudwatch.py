@@ -92,7 +92,7 @@ def test_another_namespace_needs_another_right(aws: Account, keys: list[str]) ->
         ("NAT", row(name=""), "MetricName"),
     ],
 )
-def test_what_cloudwatch_refuses(
+def test_metrics_that_cloudwatch_refuses(
     aws: Account, keys: list[str], namespace: str, wrong: tuple[Any, ...], what: str
 ) -> None:
     waiting, reason = send(aws, keys, namespace, wrong)

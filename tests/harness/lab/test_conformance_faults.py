@@ -125,7 +125,7 @@ def test_garbage_after_an_attach(aws: Account) -> None:
     assert [call.outcome for call in aws.aws.calls.mutating(mark)] == ["garbage"]
 
 
-def test_who_and_how_often(aws: Account) -> None:
+def test_a_fault_matches_by_caller_and_count(aws: Account) -> None:
     """By host, by action, by count, by probability; clear ends all of them."""
     aws.new_profile("node")
     (instance,) = aws.launch(IamInstanceProfile={"Name": "node"})
@@ -215,7 +215,7 @@ def test_stale_reads(aws: Account) -> None:
     assert aws.status(eni) == ("in-use", "attached")
 
 
-def test_what_a_host_has_asked_before_is_told_late_from_the_first_moment() -> None:
+def test_a_nodes_earlier_request_gets_stale_responses_at_once() -> None:
     """stale_reads, set when a fault begins: the first read after a write tells the old state, too."""
     settings = AwsSettings()
     memory = Memory(World(settings, Hooks()))
@@ -278,7 +278,7 @@ UNSEEN = {
 
 
 @pytest.mark.parametrize("kind", UNSEEN)
-def test_what_was_just_made_is_not_shown_at_once(aws: Account, kind: str) -> None:
+def test_a_new_resource_is_not_visible_at_once(aws: Account, kind: str) -> None:
     """unseen: the first read that would show it does not, the second one does. A write finds it at once.
 
     Sources: EC2 developer guide (eventual consistency); hashicorp/terraform#6970 for addresses.

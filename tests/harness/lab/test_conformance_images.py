@@ -34,7 +34,7 @@ def test_an_image_of_an_instance(aws: Account) -> None:
     assert aws.instance(launched)["ImageId"] == image
 
 
-def test_what_an_image_may_be_called(aws: Account) -> None:
+def test_valid_image_names(aws: Account) -> None:
     """CreateImage with a name that is in use, or is none. Source: EC2's error codes."""
     (instance,) = aws.launch()
     new_image(aws, instance)

@@ -165,7 +165,7 @@ def test_the_tree(node: Node) -> None:
     )
 
 
-def test_what_cloud_init_reads(node: Node) -> None:
+def test_the_metadata_that_cloud_init_reads(node: Node) -> None:
     """It asks for its own version of the tree, and then for all that this lists."""
     have = {HAVE: node.token()}
     assert "2021-03-23" in node.ask("/", **have)[1].split("\n")
@@ -229,7 +229,7 @@ def test_botocore_understands_it(node: Node) -> None:
     assert client.describe_vpcs()["Vpcs"]
 
 
-def test_nobody_else_has_an_answer(node: Node) -> None:
+def test_other_addresses_get_no_metadata(node: Node) -> None:
     """A peer whose address is no instance's: 404."""
     node.endpoint = node.aws.aws.listen_imds("127.0.0.1", 0)
     assert node.ask(TOKEN, "PUT", **{TTL: "60"})[0] == 404

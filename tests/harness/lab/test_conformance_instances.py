@@ -101,7 +101,7 @@ def test_every_instance_gets_the_profile(aws: Account) -> None:
         assert shown == {"Arn": profile["Arn"], "Id": profile["InstanceProfileId"]}
 
 
-def test_what_a_launch_tells(aws: Account) -> None:
+def test_the_response_to_a_launch(aws: Account) -> None:
     """The reply says `pending`, with the primary interface, which goes with the instance. Source: reference."""
     made = aws.ec2.run_instances(
         ImageId=DEBIAN_13_AMI,

@@ -277,7 +277,7 @@ def test_dry_runs_of_route_calls(aws: Account) -> None:
     assert default_route(aws, table_id)["NetworkInterfaceId"] != eni
 
 
-def test_a_dry_run_looks_at_the_objects(aws: Account) -> None:
+def test_a_dry_run_validates_the_resources(aws: Account) -> None:
     """DryRun: what the call itself would refuse is refused, DryRunOperation comes last, and nothing changes.
 
     Sources: aws/karpenter-provider-aws#7844 for RunInstances; unconfirmed for the others.

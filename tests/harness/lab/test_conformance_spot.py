@@ -110,7 +110,7 @@ def test_a_template_may_ask_for_it(it: Scaling) -> None:
     assert it.aws.instance(it.serving(other_than=first))["InstanceLifecycle"] == "spot"
 
 
-def test_another_share_replaces_who_runs(it: Scaling) -> None:
+def test_a_changed_spot_share_replaces_running_instances(it: Scaling) -> None:
     """The new one is launched first, and fails while the interface is in use. Source: API reference."""
     it.create({}, LaunchTemplate=None, MixedInstancesPolicy=mixed(it.template(), 100))
     first = it.serving()

@@ -145,7 +145,7 @@ def test_hooks_in_their_order() -> None:
         assert hooks.events[3:] == [("off", instance, True, True), ("unplug", primary, instance)]
 
 
-def test_a_call_is_told_before_its_caller_has_the_answer() -> None:
+def test_the_hook_runs_before_the_caller_gets_the_response() -> None:
     """Whoever hears of it can act on what the caller does not know yet."""
 
     class Listener(Hooks):
@@ -323,7 +323,7 @@ def test_a_termination_overtakes_a_detach() -> None:
         assert aws.interface(eni)["Attachment"]["InstanceId"] == second
 
 
-def test_changes_of_the_network_are_told() -> None:
+def test_network_changes_call_the_hook() -> None:
     """network_changed gets a picture that holds what was made before it was asked for."""
     hooks = Recorder()
     with account(hooks) as aws:
@@ -376,7 +376,7 @@ def holder_of(aws: Account, *interfaces: str) -> list[str]:
     return [eni for eni in interfaces if "10.0.1.51" in str(aws.interface(eni)["PrivateIpAddresses"])]
 
 
-def test_a_moved_address_takes_effect_when_the_lab_says_so() -> None:
+def test_a_moved_address_takes_effect_after_the_configured_delay() -> None:
     """AssignPrivateIpAddresses: "Remapping an IP address is an asynchronous operation". Source: API reference."""
     with account(reassign_delay=STEP) as aws:
         old, new = aws.new_interface(), aws.new_interface()
@@ -390,7 +390,7 @@ def test_a_moved_address_takes_effect_when_the_lab_says_so() -> None:
         assert time.monotonic() - start >= STEP
 
 
-def test_a_replaced_route_and_a_moved_elastic_ip_take_effect_when_the_lab_says_so() -> None:
+def test_a_replaced_route_and_a_moved_elastic_ip_take_effect_after_the_configured_delay() -> None:
     """ReplaceRoute, AssociateAddress of one that is in use: the same delay. Source: no figure is published."""
     with account(reassign_delay=STEP) as aws:
         old, new = aws.new_interface(), aws.new_interface()

@@ -54,7 +54,7 @@ def test_only_the_port_is_late(fabric: Fabric) -> None:
         assert a.recv(10) == b"back"
 
 
-def test_packets_are_as_late_as_told_and_come_once() -> None:
+def test_packets_have_the_configured_delay_and_arrive_once() -> None:
     dice = random.Random(1)
     assert [Lateness(0.3).arrivals(dice) for _ in range(50)] == [[0.3]] * 50
 
@@ -87,5 +87,5 @@ def test_a_copy_has_new_macs_and_no_checksum() -> None:
 
 
 @pytest.mark.parametrize("other", [frame(port=5404), frame(protocol=6), frame(kind=b"\x08\x06"), frame()[:30]])
-def test_what_is_not_for_the_port_is_left_alone(other: bytes) -> None:
+def test_traffic_to_other_ports_is_unaffected(other: bytes) -> None:
     assert late_copy(other, frozenset({5405}), *MACS) is None

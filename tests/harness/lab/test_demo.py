@@ -40,7 +40,7 @@ def test_a_connection_that_died_fails_the_demo(port_after: int, faults: list[str
     assert faults_of([a_takeover(a_record(port_after))], ELASTIC, second) == faults
 
 
-def test_connections_are_told_in_one_line() -> None:
+def test_connections_are_summarized_in_one_line() -> None:
     assert connections(a_record(4000)) == "1 of 1 survived, longest pause 2.0 s"
     assert connections(a_record(4001)) == "0 of 1 survived, longest pause 0.0 s"
 

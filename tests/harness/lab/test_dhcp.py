@@ -46,9 +46,9 @@ def test_a_lease_is_renewed_and_another_address_refused() -> None:
 
 
 @pytest.mark.parametrize("kind", [dhcp.OFFER, 4, 7, 8])  # an answer, a decline, a release, a wish for settings alone
-def test_what_needs_no_answer_gets_none(kind: int) -> None:
+def test_a_message_that_needs_no_reply_gets_none(kind: int) -> None:
     assert dhcp.answer(message(kind), LEASE) is None
 
 
-def test_what_is_no_request_is_nobodys() -> None:
+def test_a_packet_that_is_no_request_is_ignored() -> None:
     assert dhcp.asked_by(b"") == dhcp.asked_by(b"\2" + message(dhcp.DISCOVER)[1:]) == ""

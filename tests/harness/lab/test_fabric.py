@@ -141,7 +141,7 @@ def test_without_a_route_to_the_interface_nothing_goes_out(fabric: Fabric, route
     assert is_silent(fabric.namespace("client"), SERVER)
 
 
-def test_what_a_host_forwards_un_natted_has_no_way_out(fabric: Fabric) -> None:
+def test_traffic_that_a_host_forwards_without_nat_does_not_reach_the_internet(fabric: Fabric) -> None:
     host = fabric.namespace("a")
     namespaces.nft(host, "flush ruleset\n")
     assert is_silent(fabric.namespace("client"), SERVER)
@@ -360,7 +360,7 @@ def test_only_a_tracked_flow_outlives_its_rule(fabric: Fabric, group: SecurityGr
         assert receives(host) is (group is NAT_GROUP)
 
 
-def test_what_is_untracked_is_in_no_table(fabric: Fabric) -> None:
+def test_untracked_flows_are_in_no_conntrack_table(fabric: Fabric) -> None:
     fabric.apply(with_group(UNTRACKED_GROUP))
     assert ask(fabric.namespace("client"), SERVER) == ELASTIC
     assert conntrack.count(fabric.vpc_netns, FLOATING) == 0
@@ -436,7 +436,7 @@ def test_link_local_addresses_lead_nowhere(fabric: Fabric) -> None:
     assert echo.peers == ["10.0.1.11"]
 
 
-def test_a_resolver_that_is_not_there_says_so(fabric: Fabric) -> None:
+def test_a_missing_resolver_returns_an_error(fabric: Fabric) -> None:
     with pytest.raises(ConnectionRefusedError):  # at once, instead of seconds of silence at each look-up
         ask(fabric.namespace("a"), rules.RESOLVER_ADDRESS, 53)
 
@@ -666,7 +666,7 @@ def test_down_removes_what_a_killed_process_left(request: pytest.FixtureRequest)
     Fabric(name).down()
 
 
-def test_up_begins_anew() -> None:
+def test_up_starts_from_a_clean_state() -> None:
     with Fabric(f"{NAME}u") as made:
         with_pair(made)
         made.up()

@@ -146,7 +146,7 @@ class TestBoot:
         with pytest.raises(HostError, match="already on"):
             pair.a.boot()
 
-    def test_a_boot_that_cannot_start_says_why(self, pair: Pair) -> None:
+    def test_a_failed_boot_reports_its_reason(self, pair: Pair) -> None:
         lost = Host("lost", pair.a.image, STATE_ROOT, f"{RUN}-no-such-namespace", "lost")
         with pytest.raises(HostError, match="no-such-namespace"):
             lost.boot()
@@ -336,7 +336,7 @@ class TestThrottle:
 
 @pytest.mark.root
 class TestMemory:
-    def test_what_its_processes_have_is_counted(self, pair: Pair) -> None:
+    def test_the_resources_of_a_hosts_processes_are_counted(self, pair: Pair) -> None:
         before = pair.a.memory_bytes()
         takes = "import time; taken = b'x' * (64 << 20); time.sleep(30)"
         pair.a.run(["systemd-run", "--unit=takes", "--collect", "python3", "-c", takes], check=True)
@@ -497,7 +497,7 @@ class TestImageSources:
         with pytest.raises(image.ImageError, match="sid"):
             image.ensure("sid")
 
-    def test_the_cache_key_tells_the_releases_apart(self) -> None:
+    def test_the_cache_key_differs_between_releases(self) -> None:
         assert image.recipe_key("trixie") != image.recipe_key("bookworm")
         assert image.recipe_key("trixie") == image.recipe_key("trixie")
 

@@ -35,7 +35,7 @@ def test_device_names_fit_the_kernel(interface_id: str) -> None:
     assert rules.device_name(interface_id).startswith("e")
 
 
-def test_device_names_and_tables_tell_ids_apart() -> None:
+def test_device_names_and_tables_differ_between_ids() -> None:
     assert len({rules.device_name(f"eni-{number:017x}") for number in range(1000)}) == 1000
     numbers = {rules.table_number(f"rtb-{number:017x}") for number in range(1000)}
     assert len(numbers) == 1000
@@ -161,7 +161,7 @@ def test_ingress_rules(rule: Ingress, expected: list[str]) -> None:
     assert chain(rules.vpc_ruleset(network), "group_sg-nat") == expected
 
 
-def test_an_unknown_group_admits_nobody() -> None:
+def test_an_unknown_group_admits_nothing() -> None:
     network = NETWORK.with_interface(replace(FLOATING_INTERFACE, security_group_ids=("sg-gone",)))
     assert chain(rules.vpc_ruleset(network), f"to_{DEVICE}") == []
     assert chain(rules.vpc_ruleset(NETWORK), f"to_{DEVICE}") == ["jump group_sg-nat"]

@@ -31,7 +31,7 @@ def test_the_replica_is_the_external_cache() -> None:
         replica_size("cache internal:\ncurrent active connections:\t 11\n")
 
 
-def test_each_host_has_a_replica_whoever_tells_of_it() -> None:
+def test_each_nodes_replica_is_found_in_either_nodes_output() -> None:
     ours, theirs = ('name="replica" host="nat-a" value="1"\n', 'name="replica" host="nat-b" value="1"\n')
     assert hosts_with("replica", ours + theirs) == hosts_with("replica", (ours + theirs) * 2) == {"nat-a", "nat-b"}
     assert hosts_with("replica", ours + theirs.replace("1", "0")) == {"nat-a"}
@@ -48,7 +48,7 @@ REPORT = """<pacemaker-result>
 </pacemaker-result>"""
 
 
-def test_a_pair_of_which_one_is_still_to_be_fenced_is_not_sound() -> None:
+def test_a_cluster_with_pending_fencing_is_not_healthy() -> None:
     """As after a ring that healed during a delay of fencing: both hosts are members, and one is about to be stopped."""
     assert parse(ET.fromstring(REPORT.format(event=""))).is_sound()
     doomed = parse(ET.fromstring(REPORT.format(event='<fence_event action="off" target="nat-a" status="pending"/>')))

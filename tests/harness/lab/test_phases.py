@@ -36,7 +36,7 @@ def spans(phases: list[Phase]) -> dict[str, float]:
     return {phase.name: round(phase.end - phase.start, 3) for phase in phases}
 
 
-def test_a_takeover_is_told_phase_by_phase_without_a_gap() -> None:
+def test_a_failover_is_split_into_phases_without_a_gap() -> None:
     (start,) = starts_in(POWER_CUT)
     phases = phases_after(100.0, start, 107.93)
     assert spans(phases) == {
@@ -91,7 +91,7 @@ def test_the_start_is_the_first_that_succeeded_after_the_fault() -> None:
     assert started_with(lines, 20.0) == {}
 
 
-def test_a_takeover_of_an_elastic_ip_is_told_phase_by_phase() -> None:
+def test_an_elastic_ip_failover_is_split_into_phases() -> None:
     fields = "describe=0.120 disassociate=0.110 associate=0.130 routes=0.115 connections=0.000 configure=0.010"
     taken = journal(
         (90.0, "Requesting local execution of start operation for eip-nat-b on nat-b"),

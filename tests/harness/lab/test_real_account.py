@@ -49,7 +49,7 @@ def objects(emulated: Account) -> list[object]:
     ]
 
 
-def test_what_a_test_has_made_is_removed(emulated: Account, real: RealAccount) -> None:
+def test_the_resources_of_a_test_are_removed(emulated: Account, real: RealAccount) -> None:
     before = objects(emulated)
     real.fill()
     real.ec2.create_placement_group(GroupName="a", Strategy="spread")
@@ -87,7 +87,7 @@ def test_no_more_is_launched_than_allowed(real: RealAccount) -> None:
         EniGroup(real).create()
 
 
-def test_what_is_paid_by_the_hour_is_left_out(real: RealAccount) -> None:
+def test_resources_that_are_billed_by_the_hour_are_skipped(real: RealAccount) -> None:
     real.fill()
     with pytest.raises(pytest.skip.Exception, match="an hour's price"):
         real.ec2.create_nat_gateway(SubnetId=real.subnet, ConnectivityType="private")
@@ -98,7 +98,7 @@ def test_a_test_that_needs_the_emulator_is_skipped(real: RealAccount) -> None:
         real.allow({"Effect": "Allow"})
 
 
-def test_what_aws_contradicts_is_no_longer_confirmed(tmp_path: Path) -> None:
+def test_a_test_that_fails_on_aws_is_no_longer_confirmed(tmp_path: Path) -> None:
     file = tmp_path / "confirmed.txt"
     note(["b", "a"], [], file)
     note(["c"], ["a"], file)

@@ -112,7 +112,7 @@ def test_a_record_is_summed_up(tmp_path: Path) -> None:
     }
 
 
-def test_an_address_that_only_a_new_connection_had_is_told() -> None:
+def test_an_address_that_only_a_new_connection_used_is_reported() -> None:
     connect = {"t": 1.0, "kind": "tcp", "start": 0.9, "ok": True, "seen": "203.0.113.9:4001"}
     assert summarise([connect]).egress == ((1.0, "203.0.113.9"),)
 
@@ -309,7 +309,7 @@ def test_calm_traffic_is_written_down_once_and_behind_what_was_there(play: Play)
     assert len(bulk.arrivals) == pytest.approx(25, abs=4)
 
 
-def test_the_client_sends_what_it_is_told_to(play: Play) -> None:
+def test_the_client_sends_the_configured_traffic(play: Play) -> None:
     options = "--seconds 0.99 --udp-interval 0.1 --tcp-interval 0.5 --echo-flows 1 --download-flows 2 --no-bulk"
     record = summarise(play(Network(), options))
     assert (record.sent, record.connects_ok) == (10, 2)
@@ -329,12 +329,12 @@ def test_a_break_is_an_outage_and_a_pause_of_each_flow(play: Play) -> None:
     )  # it is not made up for
 
 
-def test_what_has_no_answer_at_the_end_is_lost(play: Play) -> None:
+def test_probes_without_a_reply_at_the_end_count_as_lost(play: Play) -> None:
     record = summarise(play(Network(dark=(100.505, 200)), "--seconds 0.995"))
     assert record.outages == (Outage(pytest.approx(100.51), None, 49),)
 
 
-def test_flows_that_a_nat_has_forgotten_are_told_and_opened_anew(play: Play) -> None:
+def test_flows_that_a_nat_has_forgotten_are_reported_and_reopened(play: Play) -> None:
     network = Network(dark=(100.505, 101), forgets=True)
     record = summarise(play(network, "--seconds 4 --renew 2 --echo-flows 1 --download-flows 1"))
     assert record.died() == ["echo-1: no data", "download-1: no data", "bulk: no data"]
@@ -343,7 +343,7 @@ def test_flows_that_a_nat_has_forgotten_are_told_and_opened_anew(play: Play) -> 
     assert not any(end.is_open for end in network.ends if isinstance(end.protocol, client.Flow))
 
 
-def test_a_flow_that_its_server_has_closed_is_told_and_opened_anew(play: Play) -> None:
+def test_a_flow_that_its_server_has_closed_is_reported_and_reopened(play: Play) -> None:
     network = Network()
     network.call_later(0.55, lambda: next(end for end in network.ends if end.is_open).other.close())
     events = play(network, "--seconds 1.5 --renew 20 --echo-flows 1 --download-flows 0 --no-bulk")
@@ -438,7 +438,7 @@ def test_long_connections_live_through_a_short_break(fabric: Fabric, tmp_path: P
 
 
 @pytest.mark.root
-def test_a_dead_connection_is_told(fabric: Fabric, tmp_path: Path) -> None:
+def test_a_dead_connection_is_reported(fabric: Fabric, tmp_path: Path) -> None:
     traffic = Traffic(fabric, tmp_path / "record.jsonl")
     traffic.start(seconds_from_now(30))
     traffic.wait_until_open(seconds_from_now(20))

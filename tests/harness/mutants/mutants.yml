@@ -106,7 +106,7 @@
   file: agent/evernat/replication/loader.py
   old: self._run([conntrackd.COMMAND, "-c"], COMMIT_SECONDS)
   new: pass
-  test: tests/unit/agent/replication/test_commit.py::test_a_commit_tells_how_many_and_how_long
+  test: tests/unit/agent/replication/test_commit.py::test_a_commit_returns_its_count_and_duration
 
 - mutant: start does not check whether udev has renamed the link in the meantime
   file: agent/evernat/kernel/netconfig.py
@@ -168,7 +168,7 @@
   file: agent/evernat/kernel/data_path.py
   old: return not self.command or fingerprint() == self.load_state().good
   new: return True
-  test: tests/unit/agent/resources/test_repair.py::test_what_the_command_misses_is_applied_before_the_link_is_configured
+  test: tests/unit/agent/resources/test_repair.py::test_missing_rules_are_applied_before_the_link_is_configured
 
 - mutant: the drift check ignores DeleteOnTermination
   file: plugins/module_utils/_evernat_core/drift.py
@@ -186,7 +186,7 @@
   file: agent/evernat/watcher/agent.py
   old: deadline = deadline.part(KILL_WAIT_SECONDS)
   new: pass
-  test: tests/unit/agent/watcher/test_agent.py::test_who_has_days_of_time_does_not_wait_for_a_process_that_sigkill_does_not_end
+  test: tests/unit/agent/watcher/test_agent.py::test_a_long_timeout_does_not_extend_the_wait_for_an_unkillable_process
 
 - mutant: a number in an EC2 response is parsed by int() without validation
   file: agent/evernat/aws/responses.py
@@ -198,7 +198,7 @@
   file: agent/evernat/resources/stop.py
   old: "if is_up:"
   new: "if False:"
-  test: tests/unit/agent/resources/test_stop.py::test_what_is_left_fails_the_stop
+  test: tests/unit/agent/resources/test_stop.py::test_leftover_state_fails_the_stop
 
 - mutant: the route to the internet is added without its MTU
   file: agent/evernat/kernel/netlink.py
@@ -242,7 +242,7 @@
   file: agent/evernat/kernel/netconfig.py
   old: found = [address for address in kernel.addresses() if address.ip == self.ip]
   new: found = [address for address in kernel.addresses() if address.ip == self.nat_ip]
-  test: tests/unit/agent/resources/eip/test_mover.py::test_who_no_longer_serves_no_longer_answers
+  test: tests/unit/agent/resources/eip/test_mover.py::test_a_node_that_is_no_longer_active_stops_answering_probes
 
 - mutant: a node that has just taken over gives up the service because of a stale EC2 read
   file: agent/evernat/watcher/partition/eip_witness.py
@@ -254,7 +254,7 @@
   file: agent/evernat/resources/eip/client.py
   old: "if age is not None and age < MILLISECOND:"
   new: "if seen:"
-  test: tests/unit/scenarios/test_failover_with_stale_reads.py::test_a_claim_is_seen_by_who_asks_after_it
+  test: tests/unit/scenarios/test_failover_with_stale_reads.py::test_a_later_read_sees_a_claim
 
 - mutant: a failed switchover leaves the service address on the target node too
   file: agent/evernat/resources/eip/migrate.py
@@ -274,50 +274,50 @@
   file: roles/router/templates/evernat-router.sh.j2
   old: 'ip route replace blackhole default metric 9999 table "$table" protocol kernel'
   new: 'ip route replace blackhole default metric 9999 table "$table"'
-  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[settings-configure]
+  test: tests/snapshots/test_playbooks.py::test_files_written_on_a_node[settings-configure]
 
 - mutant: the ban on a barred node requires both of its conditions on `wanted` instead of either
   file: roles/cluster/templates/constraints.xml.j2
   old: '-not-where-barred-unless" score="0" boolean-op="or">'
   new: '-not-where-barred-unless" score="0">'
-  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[settings-configure]
+  test: tests/snapshots/test_playbooks.py::test_files_written_on_a_node[settings-configure]
 
 - mutant: nat_cluster does not wait for the nodes to join the cluster
   file: plugins/modules/nat_cluster.py
   old: cluster.wait_for(wanted["members"])
   new: pass
-  test: tests/snapshots/test_playbooks.py::test_what_modules_do
+  test: tests/snapshots/test_playbooks.py::test_module_behavior
 
 - mutant: teardown removes the cluster before the ten-second pause for canceling
   file: roles/provision/tasks/teardown.yml
   old: "      check_mode: true\n"
   new: ""
-  test: tests/snapshots/test_playbooks.py::test_what_a_playbook_does[teardown]
+  test: tests/snapshots/test_playbooks.py::test_playbook_tasks[teardown]
 
 - mutant: teardown releases a user-supplied Elastic IP
   file: plugins/plugin_utils/_pair/resources/elastic_ips.py
   old: is_users or address.get("NetworkInterfaceId") not in own
   new: is_users and address.get("NetworkInterfaceId") not in own
-  test: tests/snapshots/test_calls.py::test_what_aws_is_asked_for[shared-interface]
+  test: tests/snapshots/test_calls.py::test_aws_calls[shared-interface]
 
 - mutant: teardown leaves a policy attached to the role, which IAM then refuses to delete
   file: plugins/plugin_utils/_pair/resources/iam_role.py
   old: for arn in found.role["AttachedPolicies"]
   new: for arn in ()
-  test: tests/snapshots/test_calls.py::test_what_aws_is_asked_for[own-network]
+  test: tests/snapshots/test_calls.py::test_aws_calls[own-network]
 
 - mutant: the playbook does not pass the user-supplied Elastic IPs to teardown
   file: roles/provision/tasks/teardown.yml
   old: |2
             elastic_ips: "{{ __provision_wanted.elastic_ips }}"
   new: ""
-  test: tests/snapshots/test_playbooks.py::test_what_a_playbook_does[teardown]
+  test: tests/snapshots/test_playbooks.py::test_playbook_tasks[teardown]
 
 - mutant: the Corosync key is written as an ordinary file, so --diff shows it
   file: roles/cluster/tasks/configure/corosync.yml
   old: "secret: "
   new: "content: "
-  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[settings-configure]
+  test: tests/snapshots/test_playbooks.py::test_files_written_on_a_node[settings-configure]
 
 - mutant: EC2 pagination stops after the second page
   file: plugins/module_utils/_aws/client.py
@@ -329,25 +329,25 @@
   file: roles/router/templates/egress.rules.j2
   old: 'assured,"mark"'
   new: 'assured'
-  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[egress-configure-egress]
+  test: tests/snapshots/test_playbooks.py::test_files_written_on_a_node[egress-configure-egress]
 
 - mutant: the fast path bypasses the egress filter
   file: roles/router/templates/fast-path.rules.j2
   old: '{{ accepted }}flow add'
   new: 'flow add'
-  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[egress-configure-egress]
+  test: tests/snapshots/test_playbooks.py::test_files_written_on_a_node[egress-configure-egress]
 
 - mutant: a switchover's target resets connections that the source's egress filter has accepted
   file: roles/router/templates/egress.rules.j2
   old: 'refuse }} meta mark & {{ marks.routing_mask }} @moving drop'
   new: 'refuse }} meta mark & {{ marks.routing_mask }} @moving continue'
-  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[egress-configure-egress]
+  test: tests/snapshots/test_playbooks.py::test_files_written_on_a_node[egress-configure-egress]
 
 - mutant: the egress filter's resets leave through the primary ENI, where AWS drops them
   file: roles/router/templates/egress.rules.j2
   old: 'type route hook output'
   new: 'type filter hook output'
-  test: tests/snapshots/test_playbooks.py::test_what_is_written_on_a_host[egress-configure-egress]
+  test: tests/snapshots/test_playbooks.py::test_files_written_on_a_node[egress-configure-egress]
 
 # --- bugs that the simulation's random faults must find ---------------------------------------------------------------
 

@@ -75,7 +75,7 @@ def test_a_release_run_resumes_with_the_suites_that_have_not_passed(tmp_path: Pa
 
 
 @pytest.mark.parametrize("name", ["tests/none.py", "pyhton", "docs/cli.md"])
-def test_what_is_not_there_is_named(name: str) -> None:
+def test_an_unknown_suite_or_file_is_named(name: str) -> None:
     ended = run("tests/run", name)
     assert ended.returncode == 1
     assert f"'{name}'" in ended.stderr

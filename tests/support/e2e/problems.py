@@ -60,7 +60,7 @@ DEAF = "INPUT --source $address --protocol icmp --jump DROP"
 
 
 def failures(output: str) -> list[str]:
-    """What the playbook says in one line each."""
+    """Return the playbook's error and message lines."""
     return [line for line in output.splitlines() if line.startswith("[ERROR]") or '"msg": ' in line]
 
 

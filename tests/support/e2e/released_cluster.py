@@ -41,10 +41,9 @@ def run_released_site(pair: Pair) -> PlaybookRun:
 
 
 def build(commit: str, pair: Pair, folder: Path) -> None:
-    """Have a release's own `site` make the pair, and leave today's collection installed.
+    """Deploy the cluster with a release's own `site`, and leave the current collection installed.
 
-    Where cloud-init sets up a host's second interface after it, that playbook ends with what a host said. Its user
-    does what it says, and runs it again.
+    If cloud-init configures a node's second ENI late, that playbook fails with advice. Follow it, as a user would.
     """
     unpack(commit, folder)
     pair.install(folder)

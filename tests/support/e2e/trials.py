@@ -21,7 +21,7 @@ class Killed(Exception):
 
 
 def tried(pair: Pair, *arguments: str, check: bool = True) -> tuple[PlaybookRun, dict[str, Any]]:
-    """One fault, the playbook's output, and the record that it wrote."""
+    """Run a trial with one round. Return the playbook's output and the record that it wrote."""
     folder = pair.lab.state / "trial"
     folder.mkdir(exist_ok=True)
     for file in folder.iterdir():
@@ -32,7 +32,7 @@ def tried(pair: Pair, *arguments: str, check: bool = True) -> tuple[PlaybookRun,
 
 
 def left_of_trial(lab: Lab) -> list[str]:
-    """What AWS still has of a trial."""
+    """Return the trial's resources that still exist."""
     wanted = [{"Name": "tag-key", "Values": [TRIAL_TAG]}]
     instances = [item for item in lab.aws.snapshot().instances.values() if TRIAL_TAG in item.tags]
     left = [item.id for item in instances if item.state != "terminated"]
@@ -44,7 +44,7 @@ def left_of_trial(lab: Lab) -> list[str]:
 
 
 def beyond_the_policy(lab: Lab, mark: int) -> set[str]:
-    """What the operator asked of AWS since a mark without a right in the policy that the manual gives."""
+    """Return the operator's actions since a mark that the documented IAM policy does not allow."""
     policy = json.loads((ROOT / "playbooks" / "operator-policy.json").read_text())
     calls = [call for call in lab.aws.calls.since(mark) if call.host == "operator"]
     rights = {f"{call.service}:{call.action}" for call in calls}

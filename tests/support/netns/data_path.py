@@ -21,7 +21,7 @@ from lab import ROOT, netns
 
 CLIENTS = ("10.0.2.5", "10.0.2.6")
 SERVERS = ("192.0.2.10", "192.0.2.20")
-LINK_LOCAL = "169.254.7.7"  # of the internet's namespace, too: nobody is to come there through the host
+LINK_LOCAL = "169.254.7.7"  # in the internet's namespace; the host must not forward to it
 ENI_ADDRESS, SERVICE_ADDRESS, ELASTIC_IP, SERVICE_MARK = "10.0.1.100", "10.0.1.101", "198.51.100.1", 70
 LAST_ADDRESS = "10.0.1.103"  # of an interface with four in a row
 ENI_MAC = "06:00:00:00:00:01"
@@ -109,7 +109,7 @@ class DataPath:
             run("ip", "-n", self.namespace(part), *line.split())
 
     def load(self, command: Path) -> None:
-        """What the unit does at boot."""
+        """Load the rules, as the systemd unit does at boot."""
         self.shell("host", f"{command} apply")
 
     def udp(self, part: str, address: str, port: int = 0) -> socket.socket:

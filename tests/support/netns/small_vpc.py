@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A cluster's data path in plain network namespaces: nodes, a client per AZ, a VPC router and the internet.
 
-The nodes have the role's rules, conntrackd and the agents' link configuration. This module stands in for Pacemaker and
+The nodes have the role's rules, conntrackd and the agents' link configuration. This module replaces Pacemaker and
 EC2. Its internet gateway translates only associated addresses, behind the network ACL that AWS suggests for a NAT
 gateway. It needs no third-party package, so that it also runs in the VMs of tests/kernel.
 """

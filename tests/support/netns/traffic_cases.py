@@ -223,7 +223,7 @@ def servers_send_first_after_a_switchover(vpc: Vpc) -> None:
 
 @case
 def port_exhaustion(vpc: Vpc) -> None:
-    """The kernel's counter reaches the alert's threshold. Ten ports stand in for all."""
+    """The kernel's counter reaches the alert's threshold. The port range is reduced to ten ports."""
     vpc.edit("a", "1024-65535", "1024-1033")
     server = vpc.open("internet", socket.SOCK_DGRAM, SERVER, 7)
     for port in range(2000, 2010 + port_failures.MIN_FAILURES):

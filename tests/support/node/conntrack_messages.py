@@ -21,7 +21,7 @@ def attribute(kind: int, value: bytes) -> bytes:
 def message(
     client: str, port: int, carried: Any, number: int = 1, kind: int = conntrack.NEW, number_first: bool = False
 ) -> bytes:
-    """As Linux 6 packs it; other releases have the counters before the number."""
+    """Return a message in the layout of Linux 6. Other releases put the counters before the ID."""
     addresses = attribute(1, socket.inet_aton(client)) + attribute(2, socket.inet_aton(SERVER))
     ports = attribute(1, b"\x11") + attribute(2, struct.pack(">H", port)) + attribute(3, struct.pack(">H", 443))
     pair = attribute(0x8001, addresses) + attribute(0x8002, ports)

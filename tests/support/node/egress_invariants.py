@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What must hold for any bytes from the network. The property tests and tests/fuzz/egress.py both check it."""
+"""Invariants that hold for any bytes from the network. The property tests and tests/fuzz/egress.py check them."""
 
 from __future__ import annotations
 

@@ -46,7 +46,7 @@ def a_mark() -> str:
 
 
 class FakeEc2:
-    """One Elastic IP and the clients' route tables. errors: of the next calls of an action, by their codes."""
+    """One Elastic IP and the clients' route tables. `errors` has the error codes for an action's next calls."""
 
     region, clock_error = "eu-west-1", 0.0
     has_predecessor = False

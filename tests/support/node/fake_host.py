@@ -30,7 +30,7 @@ ZONES = {" ".join(commands.CRM_MON_COMMAND): (0, ZONES_MONITOR), " ".join(comman
 
 
 class Host:
-    """A sound host that serves. Tests change what its commands, its kernel and its watcher tell."""
+    """A healthy active node. Tests change the results of its commands, its kernel and its watcher."""
 
     def __init__(self, patch: pytest.MonkeyPatch, folder: Path) -> None:
         self.folder = folder

@@ -51,7 +51,7 @@ def keep_signals() -> Iterator[None]:
 
 @pytest.fixture(autouse=True)
 def keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    """What the agents remember goes into the test's folder, and no metadata service answers."""
+    """Redirect the agents' state files to the test's directory, and IMDS to a closed port."""
     from evernat.aws import credentials, imds, resolver
     from evernat.egress import files
     from evernat.events import diagnosis, failures, spool
@@ -122,7 +122,7 @@ def log() -> Recorder:
 
 @pytest.fixture
 def environ() -> dict[str, str]:
-    """What Pacemaker hands over for the resource eni, beside the timeout."""
+    """Return Pacemaker's environment for the resource eni, without the timeout."""
     parameters = {f"OCF_RESKEY_{name}": value for name, value in PARAMETERS.items()}
     return {"OCF_RESOURCE_INSTANCE": "eni", "HA_LOGFACILITY": "none", **parameters}
 
@@ -134,7 +134,7 @@ def but(settings: Any, **changes: Any) -> Any:
 
 @pytest.fixture
 def settings(environ: dict[str, str]) -> Any:
-    """Of the agent eni."""
+    """Return the settings of the agent eni."""
     from evernat.resources.eni.agent import AGENT
 
     return AGENT.settings_of(environ)

@@ -57,7 +57,7 @@ NOW = 1_800_000_000.0
 
 
 def changed(here: str = "nat-a", pair: Any = (), a: Any = (), b: Any = (), **own: Any) -> Snapshot:
-    """The survey of a sound pair that nat-a serves, with other facts of the pair, of its hosts, and of this host."""
+    """Return the snapshot of a healthy cluster with nat-a active, with changes to the cluster, nodes or this node."""
     found = seen(here)
     vars(found).update({"at": NOW, "uptime": 86400.0, **own})
     vars(found.cluster).update({"since": NOW - 3600, **dict(pair)})

@@ -222,7 +222,7 @@ def in_two_zones(wanted: dict[str, Any], found: dict[str, Any]) -> None:
 
 
 def in_a_ring(wanted: dict[str, Any], found: dict[str, Any]) -> None:
-    """Three hosts, each with clients. Each stands in for the one before it, and the first for the last."""
+    """Return three nodes with clients. Each is the standby for the previous one, and the first for the last."""
     in_two_zones(wanted, found)
     wanted["hosts"].append({"name": "c", "subnet_id": "subnet-c", "route_table_ids": ["rtb-c"]})
     found["instances"].append(instance("c", 12))

@@ -13,7 +13,7 @@ OF_SERVICES = {"hosts": HOMES, "eni_ip": "", "subnet_id": "", "route_table_ids":
 
 
 def own_network(**changes: Any) -> dict[str, Any]:
-    """A network to make, sound but for the changes."""
+    """Return valid variables for a dedicated VPC, with these changes."""
     network = {
         "zone": "eu-west-1a",
         "cidr": "10.7.0.0/16",

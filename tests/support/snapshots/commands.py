@@ -65,7 +65,7 @@ def _typed(command: str) -> tuple[int, str]:
 
 
 def _busy(found: Snapshot) -> Snapshot:
-    """With a number of its own for each thing that is counted."""
+    """Return a snapshot with a distinct value for each counter."""
     found.at, found.moves = NOW, MOVES if found.here else []
     found.replication, found.backlog = Statistics(replicated=31, received=32, errors=33), 34
     found.overruns = 35

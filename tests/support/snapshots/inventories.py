@@ -138,7 +138,7 @@ TRIAL = {
     "trial_timeout": "290",
     "provision_spot": "false",
 }
-# The same hosts, each with what `verify` would have told it.
+# The same hosts, each with the variables that `verify` would have set.
 DESCRIBED = {name.removeprefix("cluster_"): value for name, value in OF_ZONES["vars"].items()}
 VERIFIED = {
     "evernat_hosts": {**OF_ZONES, "hosts": {name: existing.variables(DESCRIBED, name) for name in OF_ZONES["hosts"]}}

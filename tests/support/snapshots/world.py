@@ -81,7 +81,7 @@ CLIENT = {
 }
 TABLES = ["rtb-clients", *(f"rtb-0123456789abcdef{at}" for at in range(3))]  # the last ones are those of ZONES
 AGE = {"what": "a changed route", "n": 5, "not_shown": 0, "longest_until_shown_s": 0.3, "longest_old_after_new_s": 0}
-# What a module tells, whoever asks.
+# Module results that are the same in every scene.
 TOLD: dict[str, dict[str, Any]] = {
     "setup": {"ansible_facts": FACTS},
     "nat_host_revision": {"revision": "3f0c9a1be27d"},
@@ -104,7 +104,7 @@ TOLD: dict[str, dict[str, Any]] = {
     },
     "ec2_security_group": {"group_id": "sg-trial"},
 }
-# What the role provision and the module nat_pair_info would tell of the hosts in zones.
+# The results of the role provision and the module nat_pair_info for a multi-AZ cluster.
 SHOWN = [
     {"name": name, "ansible_host": f"203.0.113.{at}", "ssh_port": 22, "variables": own}
     for at, (name, own) in enumerate(VERIFIED["evernat_hosts"]["hosts"].items(), 8)
@@ -124,16 +124,16 @@ IN_ZONES_TOLD = {
 
 @dataclass
 class Scene:
-    """One playbook, by its name or its path, and its world.
+    """A playbook, by name or path, and its environment.
 
-    cluster: what a host has of one. upgrades: what it has to upgrade.
+    cluster: a node's existing cluster state. upgrades: its pending upgrades.
     """
 
     playbook: str
     options: Sequence[str] = ()
     variables: Mapping[str, Any] = field(default_factory=lambda: PAIR)
     inventory: Mapping[str, Any] = field(default_factory=dict)
-    ssh_config: str = "proxyjump bastion"  # what `ssh -G` tells
+    ssh_config: str = "proxyjump bastion"  # the output of `ssh -G`
     is_new: bool = False  # nothing of it is in AWS yet
     is_made: bool = False  # by now
     cluster: str = AT_WORK
@@ -145,7 +145,7 @@ class Scene:
     is_spot: bool = False
     fails: str = ""  # a module
     exit_code: int = 0
-    leaving: list[str] = field(default_factory=list)  # hosts that the first look finds at work, and no longer wanted
+    leaving: list[str] = field(default_factory=list)  # running hosts that are no longer configured
 
     def answer(self, name: str, arguments: Mapping[str, Any], past: Sequence[Mapping[str, Any]]) -> Any:
         """name: of a module, or empty for a command. past: the notes until now, the last of this task."""
@@ -255,7 +255,7 @@ class Scene:
 
 
 def _machine(name: str, state: str) -> dict[str, Any]:
-    """name: or its id. The last letter tells one from the other."""
+    """Return an instance by its name or ID. The last letter distinguishes the instances."""
     zone, number = name[-1], ord(name[-1])
     return {
         "instance_id": name,
@@ -271,7 +271,7 @@ def _machine(name: str, state: str) -> dict[str, Any]:
 
 
 def _holder(past: Sequence[Mapping[str, Any]]) -> str:
-    """Who serves, after the planned moves and the faults until now."""
+    """Return the active node, after the switchovers and faults so far."""
     holder = "nat-a"
     for note in past:
         is_fault = note["task"] in (

@@ -117,7 +117,7 @@ class Cluster(PairUnderTest):
         return self.lab.operator.playbook(f"evernat.aws.{name}", "-i", str(inventory), *arguments, **options)
 
     def run_stop_trial(self):
-        """Have the playbook `trial` stop and start an instance, and check that the cluster is as before."""
+        """Stop and start an instance with the playbook `trial`, and check that the cluster is unchanged."""
         before, folder = self.instances(), str(self.lab.state)
         trial = {"trial_confirm": False, "trial_runs": 1, "trial_faults": ["stop"], "trial_folder": folder}
         self.playbook("trial", "-e", json.dumps(trial))

@@ -199,7 +199,7 @@ class Deployment:
         }
 
     def activate(self, service: str, on: str, label: str = "nat") -> None:
-        """Do what the instance `on` does to become active for a zone: take its Elastic IP and its routes."""
+        """Move a zone's Elastic IP and routes to the instance `on`, as that instance does when it becomes active."""
         nodes = {each["name"]: each for each in self.configuration(label)["evernat_hosts"]["vars"]["cluster_nodes"]}
         interface, allocation = self.interface(on, label), nodes[service]["allocation_id"]
         if interface.attachment is None:

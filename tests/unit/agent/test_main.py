@@ -53,7 +53,7 @@ def test_each_agent_gets_its_action(monkeypatch: pytest.MonkeyPatch, name: str, 
     assert (started(monkeypatch, name, "monitor"), agent.main.call_args.args) == (7, (["monitor"],))
 
 
-def test_pacemaker_tells_of_a_fencing_by_the_input_and_of_an_alert_by_variables(
+def test_fencing_arrives_on_standard_input_and_an_alert_in_variables(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("evernat.pacemaker.fence_agent.main", lambda arguments, options: (arguments, options))
@@ -65,7 +65,7 @@ def test_pacemaker_tells_of_a_fencing_by_the_input_and_of_an_alert_by_variables(
 
 
 @pytest.mark.parametrize("stream", ["stdout", "stderr"])
-def test_what_is_printed_into_a_file_is_there_as_it_ends(
+def test_output_to_a_file_is_flushed_before_the_exit(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, stream: str
 ) -> None:
     file, ends = tmp_path / stream, []

@@ -41,7 +41,7 @@ class Release:
         return self
 
 
-def test_a_look_changes_nothing_and_a_second_write_neither(tmp_path: Path) -> None:
+def test_a_check_and_a_second_write_change_nothing(tmp_path: Path) -> None:
     release = Release(tmp_path, 1)
     assert release.run("look") == ["library.json"]
     assert not list(tmp_path.iterdir())

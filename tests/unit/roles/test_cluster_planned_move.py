@@ -47,7 +47,7 @@ def in_zones(*holders: str) -> dict[str, Any]:
         (in_zones("nat-a", "nat-b"), "", "nat-a", [("nat-a", "nat-a", "nat-b")], ""),
     ],
 )
-def test_what_is_to_move(said: Any, old: str, service: str, moves: Any, refused: str) -> None:
+def test_the_planned_moves(said: Any, old: str, service: str, moves: Any, refused: str) -> None:
     planned, why = PROGRAM["plan"](said, old, service)
     assert [(each["service"], each["from"], each["to"]) for each in planned] == moves
     assert why == (refused and f"Nothing was changed: {refused}.")
@@ -145,7 +145,9 @@ def test_the_new_host_is_wanted_for_each_service_in_turn(monkeypatch: pytest.Mon
         ("--check", in_zones("nat-b", "nat-a"), 0, "The clients of nat-b would move from nat-a to nat-b."),
     ],
 )
-def test_it_says_why_nothing_moves(monkeypatch: Any, capsys: Any, typed: str, said: Any, code: int, text: str) -> None:
+def test_it_reports_why_nothing_moves(
+    monkeypatch: Any, capsys: Any, typed: str, said: Any, code: int, text: str
+) -> None:
     ended, answer, asked = play(monkeypatch, capsys, typed, said)
     assert (ended, asked[1:], answer["refused"]) == (code, [], text if code else "")
     assert answer["text"].endswith(text)

@@ -62,7 +62,7 @@ def test_after_a_restart_in_a_burst_it_sweeps_with_a_hundredth_of_a_core(tmp_pat
 
 
 @pytest.mark.parametrize("last", [2, 3], ids=["NLMSG_ERROR", "NLMSG_DONE"])
-def test_a_sweep_has_the_kernel_tell_its_table_to_the_end(monkeypatch: pytest.MonkeyPatch, last: int) -> None:
+def test_a_sweep_dumps_the_whole_conntrack_table(monkeypatch: pytest.MonkeyPatch, last: int) -> None:
     sweep, opened, kinds = load_script(PROGRAM)["sweep"], MagicMock(), [0x100, 0x100, last]
     kernel = opened.return_value.__enter__.return_value
     kernel.recv_into.side_effect = lambda room: struct.pack_into("=IH", room, 0, 20, kinds.pop(0))

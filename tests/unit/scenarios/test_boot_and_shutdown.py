@@ -42,7 +42,7 @@ def test_a_host_knows_its_interface_by_its_primary_address() -> None:
     assert attach.missing(services("10.0.1.4"), {wanted["mac_address"]}) == []
 
 
-def test_a_stranger_with_the_same_disk_has_none() -> None:
+def test_another_instance_with_the_same_disk_has_no_group() -> None:
     assert attach.missing(services("10.9.9.9"), set()) == []
 
 
@@ -115,7 +115,7 @@ def test_the_data_path_is_applied_once_the_link_is_here(
 
 
 @pytest.mark.parametrize("error", [None, ApiError("Timeout"), MoveError("another instance has it", "HolderAlive")])
-def test_an_attachment_needs_no_data_path_and_its_failure_is_told(
+def test_an_attachment_needs_no_data_path_and_its_failure_is_reported(
     monkeypatch: pytest.MonkeyPatch, log: Recorder, error: Exception | None
 ) -> None:
     monkeypatch.setattr(session, "ec2_client", Mock())
@@ -227,7 +227,7 @@ def test_only_a_host_that_a_person_stops_enters_standby(
     assert all(("won't replace" if moves else "will replace") in fields["reason"] for _level, fields in log.lines)
 
 
-def test_a_host_without_a_group_has_nobody_to_tell(monkeypatch: pytest.MonkeyPatch, log: Recorder) -> None:
+def test_a_node_without_a_group_makes_no_call(monkeypatch: pytest.MonkeyPatch, log: Recorder) -> None:
     aws: Any = Aws(monkeypatch, STOPPED, member=("", ""))
     autoscaling.stop(aws, log)
     assert (aws.moves, log.lines) == ([], [])
@@ -252,7 +252,7 @@ def test_a_host_that_boots_leaves_standby(
     assert len([fields["reason"] for _level, fields in log.lines]) == lines
 
 
-def test_a_group_that_does_not_answer_is_asked_seldom_and_for_ever(
+def test_an_unresponsive_group_is_polled_rarely_and_indefinitely(
     monkeypatch: pytest.MonkeyPatch, log: Recorder
 ) -> None:
     aws: Any = Aws(monkeypatch, *[NO_ANSWER] * 9, ("nat-a", "Standby"))
@@ -266,7 +266,7 @@ def test_a_group_that_does_not_answer_is_asked_seldom_and_for_ever(
     ("sees_others", "is_idle", "own_id", "writes"),
     [(True, True, OWN, True), (False, True, OWN, False), (True, False, OWN, False), (True, True, NO_ANSWER, False)],
 )
-def test_a_host_says_which_instance_it_is_only_to_a_whole_cluster_at_rest(
+def test_a_node_publishes_its_instance_id_only_to_a_complete_idle_cluster(
     monkeypatch: pytest.MonkeyPatch, sees_others: bool, is_idle: bool, own_id: Any, writes: bool
 ) -> None:
     """A write on a host that is alone would make the settings of an old image look newer."""
@@ -329,7 +329,7 @@ def test_a_boot_fails_while_an_interface_is_missing(
     ("job", "is_spot", "tells"),
     [("poweroff", False, True), ("halt", None, True), ("reboot", False, False), ("poweroff", True, False)],
 )
-def test_the_group_is_told_of_a_host_that_is_switched_off_and_can_come_back(
+def test_a_node_that_is_stopped_and_can_return_notifies_its_group(
     monkeypatch: pytest.MonkeyPatch, job: str, is_spot: bool | None, tells: bool
 ) -> None:
     stop, jobs = Mock(), {"systemctl list-jobs --plain --no-legend": f"812 {job}.target start waiting\n"}

@@ -100,9 +100,7 @@ def test_a_start_ends_the_association_that_is_there_now(time: VirtualClock, log:
     assert ec2.state["place"] == PLACES[A]
 
 
-def test_what_the_watcher_has_asked_is_not_asked_again(
-    time: VirtualClock, log: Recorder, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_the_watchers_read_is_not_repeated(time: VirtualClock, log: Recorder, monkeypatch: pytest.MonkeyPatch) -> None:
     ec2 = StaleEc2(time, 5)
     time.sleep(60)
     assert witness_on(B, ec2, monkeypatch).read_claim().seconds_left == 0
@@ -113,7 +111,9 @@ def test_what_the_watcher_has_asked_is_not_asked_again(
 
 
 @AGES
-def test_a_planned_move_leaves_what_somebody_has_just_taken(time: VirtualClock, log: Recorder, age: float) -> None:
+def test_a_switchover_leaves_an_address_that_another_node_has_just_taken(
+    time: VirtualClock, log: Recorder, age: float
+) -> None:
     ec2 = StaleEc2(time, age)
     time.sleep(60)
     ec2.lead_to("eni-0cccccccccccccccc", "10.0.9.9")
@@ -127,7 +127,7 @@ def test_a_planned_move_leaves_what_somebody_has_just_taken(time: VirtualClock, 
 
 
 @AGES
-def test_a_claim_is_seen_by_who_asks_after_it(time: VirtualClock, age: float, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_later_read_sees_a_claim(time: VirtualClock, age: float, monkeypatch: pytest.MonkeyPatch) -> None:
     ec2 = StaleEc2(time, age)
     ec2.clock_error = -300.0  # the hosts' clocks are fast, and EC2's counts
     time.sleep(600)
@@ -150,7 +150,9 @@ def test_only_what_ec2_refuses_is_lost(time: VirtualClock, age: float, monkeypat
 
 
 @AGES
-def test_what_somebody_has_taken_off_stays_off(time: VirtualClock, age: float, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_address_that_an_operator_has_disassociated_stays_so(
+    time: VirtualClock, age: float, monkeypatch: pytest.MonkeyPatch
+) -> None:
     ec2 = StaleEc2(time, age)
     time.sleep(60)
     serving = witness_on(A, ec2, monkeypatch)
@@ -306,9 +308,7 @@ def test_a_new_instance_without_its_interface_could_not_take_over(
 
 
 @pytest.mark.parametrize("code", ["OperationNotPermitted", "InvalidRouteTableID.NotFound", "SomethingNew"])
-def test_a_refusal_that_nobody_has_thought_of_is_trouble(
-    time: VirtualClock, monkeypatch: pytest.MonkeyPatch, code: str
-) -> None:
+def test_an_unexpected_refusal_is_an_error(time: VirtualClock, monkeypatch: pytest.MonkeyPatch, code: str) -> None:
     """It counted as a pass, and the takeover would have met it."""
     ec2 = StaleEc2(time, 0)
     ec2.refusals = {"ReplaceRoute": ApiError(code, "says EC2")}
@@ -330,7 +330,7 @@ def test_a_host_that_may_write_no_tags_can_take_over(time: VirtualClock, monkeyp
     assert "may not call CreateTags (evernat:serves), CreateTags (evernat:asked)" in outcome.found[0].reason
 
 
-def test_no_service_goes_home_without_its_elastic_ip(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_there_is_no_failback_without_the_elastic_ip(time: VirtualClock, monkeypatch: pytest.MonkeyPatch) -> None:
     ec2 = StaleEc2(time, 0)
     ec2.lead_to("eni-0cccccccccccccccc", "10.0.9.9")
     assert "outside this cluster" in regular_check(ec2, monkeypatch).trouble

@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 from evernat.aws.boto_format import from_xml
 
 
-def test_groups_and_prefix_lists_have_the_names_that_the_judges_look_for() -> None:
+def test_groups_and_prefix_lists_have_the_keys_that_the_checks_read() -> None:
     text = """<item xmlns="http://ec2.amazonaws.com/doc/2016-11-15/"><ipRanges/>
     <groupSet><item><groupId> sg-1 </groupId></item></groupSet><groups><item><groupId>sg-2</groupId></item></groups>
     <prefixListIds><item><prefixListId>pl-1</prefixListId></item></prefixListIds></item>"""

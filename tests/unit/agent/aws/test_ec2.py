@@ -128,7 +128,7 @@ def test_each_request_of_a_call_has_only_what_is_left_of_its_time(monkeypatch: p
     assert min(asked.timeouts + server.timeouts) > 0
 
 
-def test_what_is_sent_to_the_endpoints_path_is_what_was_signed() -> None:
+def test_the_request_sent_to_the_endpoints_path_is_the_signed_one() -> None:
     client, server, _unused = client_of((200, b"<r/>"))
     server.path = "/ec2"
     client.ask({"Message": "a b"}, 3.0)
@@ -163,7 +163,7 @@ def test_a_write_is_sent_again_only_where_the_clock_was_the_reason(codes: list[s
         "Instance 'i-1' already has an interface attached at device index '1'",
     ],
 )
-def test_a_missing_route_and_a_slot_in_use_are_no_findings_of_a_rehearsal(message: str) -> None:
+def test_a_missing_route_and_a_used_slot_do_not_fail_a_dry_run(message: str) -> None:
     client_of((400, error_xml("InvalidParameterValue", message)))[0].dry_run({}, 3.0)
 
 
@@ -173,7 +173,7 @@ def test_the_age_of_an_attachment_does_not_depend_on_our_clock() -> None:
     assert client.attached_for("eni-attach-1") == pytest.approx(3660.0, abs=1.0)
 
 
-def test_writes_carry_what_they_were_told() -> None:
+def test_writes_carry_their_parameters() -> None:
     client, server, _unused = client_of(
         (200, b"<r><attachmentId>eni-attach-2</attachmentId></r>"), (200, b"<r/>"), (200, b"<r/>")
     )
@@ -362,7 +362,7 @@ def test_dry_run(code: str, allowed: bool) -> None:
         ("ACodeOfNextYear", True),
     ],
 )
-def test_only_what_is_so_at_the_moment_is_no_finding_of_a_rehearsal(code: str, is_finding: bool) -> None:
+def test_only_temporary_conditions_are_tolerated_in_a_dry_run(code: str, is_finding: bool) -> None:
     client, _unused, _unused = client_of((400, error_xml(code)))
     if is_finding:
         with pytest.raises(ApiError, match=code):
@@ -432,7 +432,7 @@ def test_credentials_that_no_request_takes_are_none_and_are_not_shown(text: byte
     assert str(caught.value) == "NoCredentials: the metadata service gave no credentials for role role"
 
 
-def test_why_there_are_no_credentials_is_told() -> None:
+def test_the_reason_for_missing_credentials_is_reported() -> None:
     text = b'{"Code":"InstanceProfileNotFound","Message":"hidden"}'
     metadata, _unused = metadata_of((200, b"T"), (200, b"role"), (200, text))
     with pytest.raises(ApiError, match=r"gave no credentials for role role: InstanceProfileNotFound$"):
@@ -440,7 +440,7 @@ def test_why_there_are_no_credentials_is_told() -> None:
 
 
 @pytest.mark.parametrize("code", ["Success", "hidden/key", "h" * 61])
-def test_what_is_no_reason_for_having_no_credentials_is_not_shown(code: str) -> None:
+def test_unrelated_errors_are_not_shown_as_the_reason_for_missing_credentials(code: str) -> None:
     metadata, _unused = metadata_of((200, b"T"), (200, b"role"), (200, f'{{"Code":"{code}"}}'.encode()))
     with pytest.raises(ApiError, match=r"for role role$"):
         metadata.credentials(3.0)
@@ -571,7 +571,7 @@ def test_a_server_that_breaks_off(reply: bytes, code: str) -> None:
     server.close()
 
 
-def test_nobody_listening_is_a_connection_error() -> None:
+def test_a_closed_port_is_a_connection_error() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
     with pytest.raises(ApiError) as caught:
@@ -687,7 +687,7 @@ def test_tls_trusts_the_systems_authorities_and_checks_the_name(
     server.close()
 
 
-def test_a_server_is_found_while_nobody_resolves_its_name(authority: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_server_is_found_during_a_dns_outage(authority: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     """As where the name server reaches the internet through the pair. Its certificate has to be the name's as ever."""
     trust(monkeypatch, authority)
     server, resolve = secure_server(authority), socket.getaddrinfo

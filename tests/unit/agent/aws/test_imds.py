@@ -52,7 +52,7 @@ def test_an_instance_knows_itself_and_its_role_or_why_not(answer: tuple[str, byt
             assert all(text and text.isascii() and text.isprintable() for text in texts)
 
 
-def test_sound_answers_are_taken() -> None:
+def test_valid_responses_are_accepted() -> None:
     metadata = Metadata(Service("/latest/meta-data/instance-type", b"t3.small\n", 200))  # type: ignore[arg-type]
     assert (metadata.instance_id(3.0), metadata.item("instance-type", 3.0)) == ("i-0aaaaaaaaaaaaaaaa", "t3.small")
     assert list(vars(metadata.credentials(3.0)).values()) == list(KEYS.values())

@@ -60,13 +60,13 @@ def test_the_last_good_address_is_taken(monkeypatch: pytest.MonkeyPatch, port: i
     assert time.monotonic() - began < 5
 
 
-def test_without_one_the_name_services_error_is_told(monkeypatch: pytest.MonkeyPatch, port: int) -> None:
+def test_without_a_cached_address_the_dns_error_is_reported(monkeypatch: pytest.MonkeyPatch, port: int) -> None:
     monkeypatch.setattr(socket, "getaddrinfo", away)
     with pytest.raises(OSError, match="Temporary failure in name resolution"):
         resolver.connect(NAME, port, 60.0)
 
 
-def test_what_is_no_name_is_told_as_that(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_invalid_name_is_reported_as_such(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(socket, "getaddrinfo", Mock(side_effect=UnicodeError("label empty or too long")))
     with pytest.raises(UnicodeError):
         resolver.connect("ec2..test", 443, 60.0)

@@ -42,7 +42,7 @@ def test_open_and_ended_connections_are_summed_for_each_service() -> None:
     assert totals["nat-a"][ACTIVE_CONNECTIONS_METRIC] == 0  # these are UDP
 
 
-def test_what_ends_counts_once_and_stays_counted() -> None:
+def test_a_closed_connection_counts_once_and_stays_counted() -> None:
     made = meter()
     old = (CLIENT, 1, (1, 10, 2, 100))
     assert made.total(table(old))["nat-a"][UP] == 10
@@ -52,7 +52,7 @@ def test_what_ends_counts_once_and_stays_counted() -> None:
     assert made.total(table(old))["nat-a"][UP] == 20  # a new one, to which the kernel gave the same number
 
 
-def test_a_service_that_comes_back_begins_anew() -> None:
+def test_an_egress_ip_that_returns_starts_new_counts() -> None:
     made = meter()
     made.add_closed(table((CLIENT, 1, (1, 10, 2, 100))))
     made.set_networks(NETWORKS[1:])
@@ -62,7 +62,7 @@ def test_a_service_that_comes_back_begins_anew() -> None:
     assert made.total([])["nat-a"][UP] == 0
 
 
-def test_counters_are_told_by_what_they_grew() -> None:
+def test_counters_are_published_as_increases() -> None:
     told = rows(
         "nat",
         {UP: 100, "PacketsDropCount": 9},
@@ -85,7 +85,7 @@ def test_counters_are_told_by_what_they_grew() -> None:
 
 
 @pytest.mark.parametrize("never", ["InvalidParameterValue", "ValidationError", "InvalidFormat", "MissingParameter"])
-def test_what_is_not_taken_waits_but_not_for_ever(monkeypatch: pytest.MonkeyPatch, never: str) -> None:
+def test_rejected_metrics_are_kept_for_a_limited_time(monkeypatch: pytest.MonkeyPatch, never: str) -> None:
     from _evernat_core.api import ApiError
 
     answers: list[str] = ["Timeout", "Timeout", "", never, ""]
@@ -181,7 +181,7 @@ def test_without_settings_it_ends(monkeypatch: pytest.MonkeyPatch, capsys: pytes
     assert cloudwatch.main([]) == 3
 
 
-def test_what_the_host_counts_has_the_names_of_a_nat_gateway(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_the_nodes_metrics_have_the_names_of_a_nat_gateways(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     (tmp_path / "statistics").write_text(
         "entries insert_failed drop\n00000009 0000000a 00000001\n00000009 00000002 00000001\n"
     )
@@ -240,7 +240,7 @@ def test_a_connection_that_ends_within_a_minute_counts_in_that_minute_alone(monk
         assert (told[UP], told["PeakBytesPerSecond"][0]) == ((sent, 5970), 10)
 
 
-def test_a_tcp_connection_is_told_by_each_name_of_a_nat_gateway() -> None:
+def test_a_tcp_connection_counts_in_each_nat_gateway_metric() -> None:
     tcp = message(CLIENT, 1, (1, 20, 3, 400)).replace(attribute(1, b"\x11"), attribute(1, b"\x06"))
     assert meter().total(cloudwatch.conntrack.read(tcp))["nat-a"] == {
         ACTIVE_CONNECTIONS_METRIC: 1, UP: 20, "BytesOutToDestination": 20, DOWN: 400, "BytesInFromDestination": 400,

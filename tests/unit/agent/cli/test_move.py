@@ -58,13 +58,13 @@ def test_the_interface_goes_to_the_other_host(here: str, arguments: tuple[str, .
 
 
 @pytest.mark.parametrize("arguments", [("nat-a",), ("--from", "nat-b")])
-def test_what_is_already_so_is_no_move(arguments: tuple[str, ...]) -> None:
+def test_a_move_to_the_active_node_is_no_move(arguments: tuple[str, ...]) -> None:
     """So a command that is typed twice does not bring it back."""
     assert planned([seen()], *arguments) == []
     assert planned(seen_in_zones()) == []
 
 
-def test_a_service_goes_home_or_where_it_is_told_to() -> None:
+def test_an_egress_ip_moves_to_its_preferred_node_or_to_the_named_one() -> None:
     assert planned(seen_in_zones(), "--from", "nat-a") == [("nat-a", "nat-a", "nat-b")]
     assert planned(seen_in_zones(), "nat-b") == [("nat-a", "nat-a", "nat-b")]
     assert planned(seen_in_zones(), "--service", "nat-b") == [("nat-b", "nat-b", "nat-a")]
@@ -83,12 +83,12 @@ def test_a_service_goes_home_or_where_it_is_told_to() -> None:
         (["--service", "nat-a"], "there is no service nat-a: this cluster handles the floating ENI."),
     ],
 )
-def test_what_is_not_known_is_named(arguments: list[str], told: str) -> None:
+def test_an_unknown_name_is_reported(arguments: list[str], told: str) -> None:
     with pytest.raises(Refused, match=told):
         planned([seen()], *arguments)
 
 
-def test_of_three_hosts_one_gets_only_what_it_stands_in_for() -> None:
+def test_of_three_nodes_each_gets_only_egress_ips_that_it_is_the_standby_for() -> None:
     snapshots = seen_in_zones()
     snapshots[1].cluster.hosts["nat-c"] = snapshots[1].cluster.hosts.pop("nat-a")
     for arguments in (["nat-c"], ["nat-c", "--service", "nat-b"]):
@@ -107,7 +107,7 @@ def test_wrong_arguments_change_nothing(typed: str, capsys: pytest.CaptureFixtur
     assert move.main(["--help"]) == 0
 
 
-def test_what_nobody_serves_is_not_moved() -> None:
+def test_an_egress_ip_without_an_active_node_is_not_moved() -> None:
     stopped = seen(monitor=MONITOR.replace('role="Started"', 'role="Stopped"'))
     with pytest.raises(
         Refused, match=r"no node is active for the floating ENI, because no watcher runs on nat-a\. Fix: run"
@@ -119,7 +119,7 @@ def against(found: Snapshot, to: str = "nat-b") -> list[str]:
     return move.find_blockers(move.Move(found, "nat-a", to))
 
 
-def test_what_stands_against_a_move_is_told_with_its_remedy() -> None:
+def test_an_obstacle_to_a_move_is_reported_with_its_fix() -> None:
     assert against(seen()) == []
     banned = seen(monitor=MONITOR.replace("</bans>", f"{BANNED}</bans>"))
     (text,) = against(banned)
@@ -141,7 +141,7 @@ def test_a_start_that_has_failed_costs_the_clients_of_an_interface_alone() -> No
     assert against(service) == []
 
 
-def test_a_pair_whose_site_run_ended_early_is_told_to_go_on() -> None:
+def test_after_an_incomplete_site_run_the_advice_is_to_repeat_it() -> None:
     """Its hosts have the command, and Pacemaker not yet the rule: it would wait in vain."""
     (text,) = against(seen(cib=CIB.replace("eni-where-wanted", "eni-where")))
     assert "run ansible-playbook evernat.aws.site" in text
@@ -215,7 +215,7 @@ def test_the_other_host_is_wanted_until_it_serves_and_may(pacemaker: Path) -> No
     assert move.exit_code([made], checks=False) == 0
 
 
-def test_a_start_that_fails_ends_the_request_and_is_told(pacemaker: Path) -> None:
+def test_a_failed_start_ends_the_request_and_is_reported(pacemaker: Path) -> None:
     """A failure of before does not count."""
     old, new = failed("of yesterday", 7), failed("no link came", 9)
     answers(pacemaker, served_by("", failure=old), *[served_by("", failure=old + new)] * 2, served_by("nat-a"))
@@ -286,7 +286,7 @@ def test_a_request_that_pacemaker_does_not_take_ends_the_move(pacemaker: Path) -
     assert move._describe_result(made).startswith(f"nat-b did not take over the floating ENI: {made.failed}.")
 
 
-def test_what_pacemaker_says_to_the_end_of_a_request_is_not_shown(pacemaker: Path, capfd: Any) -> None:
+def test_pacemakers_output_at_the_end_of_a_request_is_hidden(pacemaker: Path, capfd: Any) -> None:
     """It would stand before the JSON."""
     (pacemaker / "attrd_updater").write_text("#!/bin/sh\necho done; echo a warning >&2\n")
     move.Request(seen().service, "nat-b").end()
@@ -382,7 +382,9 @@ def test_whatever_ends_it_ends_the_request(pacemaker: Path, number: signal.Signa
     assert (pacemaker / "asked").read_text().splitlines() == WISH
 
 
-def test_it_tells_programs_the_same(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_json_output_has_the_same_facts(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
     monkeypatch.setattr(move.os, "geteuid", lambda: 0)
     monkeypatch.setattr(commands, "begin", lambda argv, takes_input=False: None)
     monkeypatch.setattr(snapshot, "take", lambda is_root: [seen()])
@@ -457,7 +459,7 @@ def test_each_service_is_moved_with_time_for_a_stop_and_a_start(steps: Mock, mon
 
 
 @pytest.mark.parametrize(("holder", "code"), [("nat-a", move.NOT_MOVED), ("", move.NO_ACTIVE_NODE)])
-def test_the_exit_code_says_whether_anybody_serves(steps: Mock, holder: str, code: int) -> None:
+def test_the_exit_code_shows_whether_a_node_is_active(steps: Mock, holder: str, code: int) -> None:
     steps.carry_out.side_effect = lambda each, deadline: setattr(each, "holder", holder)
     assert move.main([]) == code
     done, other = move.Move(seen(), "nat-b", "nat-b"), move.Move(seen(), holder, "nat-b")
@@ -481,7 +483,7 @@ def test_an_interrupted_move_is_not_done(steps: Mock, capsys: pytest.CaptureFixt
         (snapshot, "take", lambda is_root: [Snapshot()], "Try another node."),
     ],
 )
-def test_what_is_refused_changes_nothing(
+def test_a_refused_move_changes_nothing(
     steps: Mock,
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],
@@ -513,7 +515,7 @@ def test_pacemaker_forgets_a_failed_move_of_a_service(pacemaker: Path) -> None:
         *((typed, ["nat-a"], "There is nothing to move.") for typed in ("nat-a", "--from nat-b", "--service nat-a")),
     ],
 )
-def test_a_switchover_that_moves_nothing_says_so(
+def test_a_switchover_that_moves_nothing_reports_that(
     monkeypatch: pytest.MonkeyPatch, capsys: Any, typed: str, active: list[str], ending: str
 ) -> None:
     snapshots = [SimpleNamespace(name="nat-b", cluster=SimpleNamespace(holder=name)) for name in active]
@@ -525,7 +527,7 @@ def test_a_switchover_that_moves_nothing_says_so(
     assert capsys.readouterr().out.endswith(f"{ending}\n")
 
 
-def test_a_host_that_is_neither_of_the_two_moves_it_and_says_nothing_of_the_clients(pacemaker: Path) -> None:
+def test_a_third_node_performs_the_move_and_reports_no_downtime_figure(pacemaker: Path) -> None:
     answers(pacemaker, served_by("nat-b"))
     made = move.Move(seen(), "nat-a", "nat-b")
     made.seen.settings = None

@@ -38,7 +38,7 @@ def kinds(found: Snapshot) -> list[str]:
 
 
 @pytest.mark.parametrize("here", ["nat-a", "nat-b"])
-def test_a_sound_pair_has_none(here: str) -> None:
+def test_a_healthy_cluster_has_no_problems(here: str) -> None:
     found = seen(here)
     assert troubles.find(found) == []
     assert status.exit_code(found, []) == 0
@@ -87,13 +87,13 @@ CHANGES: dict[str, tuple[list[tuple[str, str]], list[tuple[str, str]], list[str]
 
 
 @pytest.mark.parametrize("name", CHANGES)
-def test_what_pacemaker_tells_is_named(name: str) -> None:
+def test_problems_from_pacemaker_are_reported(name: str) -> None:
     in_monitor, in_cib, expected = CHANGES[name]
     found = seen("nat-a", replaced(MONITOR, *in_monitor), replaced(CIB, *in_cib))
     assert kinds(found) == expected
 
 
-def test_pacemakers_scheduler_judges_who_could_take_over() -> None:
+def test_pacemakers_scheduler_decides_which_nodes_could_take_over() -> None:
     """It is asked what it would do if the holder had lost the interface, and this host's watcher had seen that."""
     asked = ElementTree.fromstring(cluster.failover_cib(CIB, "nat-b"))
     barred = {
@@ -137,7 +137,7 @@ def test_a_cut_ring_is_no_dead_nat() -> None:
     assert kinds(found) == ["unserved", "ec2", "host-lost"]
 
 
-def test_what_a_host_sees_of_itself_is_named_once_for_each_kind() -> None:
+def test_local_problems_are_reported_once_for_each_kind() -> None:
     found = seen("nat-b")
     found.faults = ["net.ipv4.ip_forward is 0", "no SNAT rule to 10.0.1.100"]
     found.watcher = "the watcher does not work: its daemon hangs"
@@ -159,7 +159,7 @@ def test_what_a_host_sees_of_itself_is_named_once_for_each_kind() -> None:
     assert troubles.find(found)[0].kind == "broken"
 
 
-def test_what_leaves_the_clients_without_nat_is_critical() -> None:
+def test_problems_that_cause_downtime_are_critical() -> None:
     """By the slow check's own words."""
     wanted = drift.Expected("eni-1", "10.0.1.100", "eipalloc-1", ["sg-1"], ["rtb-1", "rtb-2"])
     cut = drift.Observed(True, "eni-attach-1", "i-1", False, "", ["sg-1"], {"rtb-1": "", "rtb-2": "eni-1"})
@@ -172,7 +172,7 @@ def test_what_leaves_the_clients_without_nat_is_critical() -> None:
         assert status.exit_code(found, troubles.find(found)) == (2 if shown is cut else 1)
 
 
-def test_the_standby_tells_it_as_well() -> None:
+def test_the_standby_reports_it_too() -> None:
     """Of the holder it knows what Pacemaker has of its last monitor."""
     good = re.search(r'<lrm_rsc_op id="eni_monitor_5000"[^>]*>', CIB)
     assert good
@@ -185,7 +185,7 @@ def test_the_standby_tells_it_as_well() -> None:
 
 
 @pytest.mark.parametrize("crmd", [f"{NOW - 10:.0f}", "online"])
-def test_who_has_just_come_back_is_joining_and_needs_no_command(crmd: str) -> None:
+def test_a_node_that_has_just_returned_is_joining_and_needs_no_command(crmd: str) -> None:
     """Debian 12's Pacemaker does not say when a host came: its operations do."""
     state = CIB.index('uname="nat-b"')
     began = re.sub(r'last-rc-change="\d+"', f'last-rc-change="{NOW - 9:.0f}"', CIB[state:])
@@ -211,7 +211,7 @@ def test_a_host_that_is_not_a_member_yet_is_not_lost() -> None:
     assert trouble.remedy.startswith("wait: nat-b is joining")
 
 
-def test_who_looks_right_after_a_boot_is_told_to_wait() -> None:
+def test_status_right_after_a_boot_advises_waiting() -> None:
     found = seen()
     found.cluster, found.no_cluster, found.uptime = None, "Connection to cluster failed", 12.0
     (trouble,) = troubles.find(found)
@@ -227,7 +227,7 @@ PENDING = '<lrm_rsc_op id="eni_last_0" operation="{}" op-status="-1" last-rc-cha
 @pytest.mark.parametrize(
     ("task", "host", "said"), [("start", "nat-b", "is taking over"), ("stop", "nat-a", "is releasing")]
 )
-def test_a_move_that_is_under_way_is_told_as_one(task: str, host: str, said: str) -> None:
+def test_a_move_in_progress_is_reported_as_one(task: str, host: str, said: str) -> None:
     """Whoever looks in these seconds is told to keep his hands off."""
     was = "monitor" if task == "start" else "start"
     ended = rf'<lrm_rsc_op id="eni_last_0" operation_key="eni_{was}_0"[^>]*>'
@@ -253,14 +253,14 @@ def test_a_holder_serves_until_the_interface_leaves_and_from_its_first_monitor_o
     assert found.cluster.holder == "nat-a"
 
 
-def test_who_has_stopped_the_interface_is_told_how_to_start_it() -> None:
+def test_a_stopped_resource_comes_with_the_command_that_starts_it() -> None:
     stopped = STARTED.replace('role="Started"', 'role="Stopped" target_role="Stopped"')
     (trouble,) = troubles.find(seen("nat-a", replaced(MONITOR, (STARTED, stopped))))
     assert "is disabled" in trouble.text
     assert "--delete-parameter target-role" in trouble.remedy
 
 
-def test_without_root_it_says_what_to_type() -> None:
+def test_without_root_it_prints_the_command_to_run() -> None:
     found = seen()
     found.cluster, found.no_cluster, found.is_root, found.settings = None, "Permission denied", False, {}
     assert troubles.find(found) == []
@@ -270,7 +270,7 @@ def test_without_root_it_says_what_to_type() -> None:
     assert "Nothing needs attention" not in text
 
 
-def test_the_elastic_ip_stands_in_the_first_line() -> None:
+def test_the_elastic_ip_is_in_the_first_line() -> None:
     found = seen()
     found.elastic_ip = "198.51.100.1"
     assert "is active for the floating ENI (eni-4a2eee8d5d4b30a4f, 10.0.1.100, Elastic IP 198.51.100.1) since" in next(
@@ -290,7 +290,7 @@ def test_the_first_line_is_a_sentence_where_the_time_is_not_known() -> None:
     )
 
 
-def test_without_pacemaker_it_says_so_and_goes_on() -> None:
+def test_without_pacemaker_it_reports_that_and_continues() -> None:
     found = seen()
     found.cluster, found.no_cluster = None, "Connection to cluster failed"
     (trouble,) = troubles.find(found)
@@ -302,7 +302,7 @@ def test_without_pacemaker_it_says_so_and_goes_on() -> None:
     assert status.headline(found, NOW).endswith("Pacemaker does not respond here.")
 
 
-def test_the_screen_says_how_full_the_table_of_connections_is() -> None:
+def test_the_output_shows_the_usage_of_the_conntrack_table() -> None:
     found = seen("nat-b")
     found.connections, found.fast_path_yields_to = 49152, ["ip filter FORWARD"]  # a standby misses no fast path
     assert list(status.connections(found)) == ["49152 connections here, 75 % of the conntrack table.", ""]
@@ -312,9 +312,7 @@ def test_the_screen_says_how_full_the_table_of_connections_is() -> None:
         assert list(status.connections(found)) == []
 
 
-def test_a_daemon_of_pacemakers_that_is_not_started_again_is_told(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
+def test_a_pacemaker_daemon_that_is_not_restarted_is_reported(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     """Pacemaker answers now and then, so that its silence alone would raise no alert."""
     monkeypatch.setattr(daemons, "PROC_DIR", str(tmp_path))
     (tmp_path / "self").mkdir()
@@ -407,7 +405,7 @@ def test_moves_are_kept_and_counted(tmp_path: Path) -> None:
     assert [move["number"] for move in moves.read()] == [7, 8]
 
 
-def test_moves_that_the_first_release_has_stored_are_told(tmp_path: Path) -> None:
+def test_failovers_stored_by_the_first_release_are_reported(tmp_path: Path) -> None:
     phases = '{"describe": 0.0, "detach": 0.7, "attach": 1.4, "link": 2.1, "connections": 0.02, "configure": 0.1}'
     (tmp_path / "moves").write_text(
         '{"number": 1, "at": 1797540000.25, "eni": "eni-0123456789abcdef0", "previous": null, "forced": false, '
@@ -453,7 +451,7 @@ def test_no_label_breaks_the_file_of_metrics() -> None:
     assert 'evernat_holder{pair="a\\"b\\\\c d"} 1\n' in metrics.lines([found])
 
 
-def test_what_is_not_known_has_no_metric() -> None:
+def test_an_unknown_value_has_no_metric() -> None:
     """A zero would be taken for a measurement."""
     told = "".join(metrics.lines([Snapshot()]))
     assert "evernat_info{" in told
@@ -461,7 +459,7 @@ def test_what_is_not_known_has_no_metric() -> None:
 
 
 @pytest.mark.parametrize("user", [0, 1000])
-def test_root_alone_looks_at_everything(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, user: int) -> None:
+def test_only_root_runs_all_checks(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, user: int) -> None:
     asked: list[bool] = []
     monkeypatch.setattr(os, "geteuid", lambda: user)
     monkeypatch.setattr(snapshot, "take", lambda is_root, pings_members=False: asked.append(is_root) or [seen()])
@@ -469,7 +467,7 @@ def test_root_alone_looks_at_everything(monkeypatch: pytest.MonkeyPatch, tmp_pat
     assert (asked, (tmp_path / "evernat.prom").exists()) == ([user == 0] * 2, True)
 
 
-def test_the_timer_looks_as_root_and_fails_if_troubles_cannot_be_told(
+def test_the_timer_runs_as_root_and_fails_if_problems_cannot_be_reported(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     tell, found = Mock(side_effect=OSError("the disk is full")), [seen()]

@@ -130,7 +130,7 @@ def test_a_planned_move_is_when_a_host_began_to_serve() -> None:
     assert pair.since == NOW - 5 + 3.82
 
 
-def test_a_service_that_nobody_serves_is_named() -> None:
+def test_an_egress_ip_without_an_active_node_is_named() -> None:
     stopped = re.sub(r'(<resource id="eip-nat-b"[^>]*role=")Started', r"\1Stopped", ZONES_MONITOR)
     snapshots = seen_in_zones("nat-a", stopped)
     snapshots[1].barred_code = "released"
@@ -159,7 +159,7 @@ def test_a_remedy_names_the_service_and_does_not_restart_it() -> None:
     assert "crm_resource --resource watch-nat-b-clone --refresh" in trouble.remedy
 
 
-def test_moves_are_counted_for_the_host_and_told_for_each_service() -> None:
+def test_failovers_are_counted_by_node_and_listed_by_egress_ip() -> None:
     snapshots = seen_in_zones()
     snapshots[0].moves = [{"number": 3, "at": 50.0, "phases": {"routes": 0.5}}]
     snapshots[1].moves = [{"number": 4, "at": 60.0, "phases": {}, "seconds": 0.7, "why": "a planned move"}]
@@ -181,7 +181,7 @@ def without_pacemaker(here: str) -> list[Snapshot]:
     return snapshots
 
 
-def test_without_pacemaker_all_that_is_known_is_told() -> None:
+def test_without_pacemaker_all_known_facts_are_reported() -> None:
     snapshots = without_pacemaker("nat-b")
     (trouble,) = troubles.find_all(snapshots)
     assert (trouble.kind, trouble.service) == ("no-cluster", "")
@@ -228,13 +228,13 @@ def test_without_pacemaker_all_that_is_known_is_told() -> None:
     ],
     ids=["sound", "lost"],
 )
-def test_each_host_is_told_with_its_clients(snapshots: list[Snapshot], lines: list[str]) -> None:
+def test_each_node_is_listed_with_its_clients(snapshots: list[Snapshot], lines: list[str]) -> None:
     """`nat-a serves nat-a` was not understood."""
     text = list(status.format_lines(snapshots, [], NOW))
     assert [line for line in lines if not any(each.startswith(line) for each in text)] == [], text
 
 
-def test_the_stored_cib_tells_a_host_what_is_its_own() -> None:
+def test_the_stored_cib_gives_a_node_its_own_parameters() -> None:
     """By its MAC: without Pacemaker it does not know its name."""
     stored = re.sub(r"<status>.*</status>", "", ZONES_CIB, flags=re.S)
     for service in cluster.services(stored):
@@ -247,7 +247,7 @@ def test_the_stored_cib_tells_a_host_what_is_its_own() -> None:
     assert (pair, name, parameters["public_ip"]) == ("nat", "", "198.51.100.2")
 
 
-def test_the_stored_cib_of_a_pair_with_one_interface_tells_no_name() -> None:
+def test_the_stored_cib_of_a_floating_eni_cluster_has_no_egress_ip_name() -> None:
     found = seen()
     assert found.settings
     pair, name, parameters = parse_saved_cib(CIB, cluster.FLOATING_ENI, [str(found.settings.mac_address)])
@@ -273,7 +273,7 @@ def test_an_event_gets_the_reason_of_its_own_service(monkeypatch: pytest.MonkeyP
     assert delivery.query_failure_reason("degraded", "nat-a", "nat-a") == "of nat-a"
 
 
-def test_a_host_that_stands_in_for_others_is_none_of_a_services() -> None:
+def test_a_node_that_is_the_standby_for_others_is_not_listed_for_an_egress_ip() -> None:
     """Of three hosts, each service has two: those for which Pacemaker has parameters."""
     third = '<node name="nat-c" id="3" online="true"/></nodes>'
     snapshots = seen_in_zones(monitor=ZONES_MONITOR.replace("</nodes>", third, 1))
@@ -290,7 +290,7 @@ nodeid: 3 reachable
 """
 
 
-def test_two_hosts_that_have_lost_a_link_are_told() -> None:
+def test_two_nodes_that_have_lost_a_link_are_reported() -> None:
     """The detour over a third host is lost with that host, which says nothing of these two."""
     assert cluster.lost_links(LINKS.format(" connected")) == []
     assert cluster.lost_links(LINKS.format("")) == ["2"]
@@ -307,7 +307,7 @@ def test_each_conntrackd_is_asked_by_its_own_settings() -> None:
     assert conntrackd.command(2) == ["conntrackd", "-C", "/etc/conntrackd/conntrackd-2.conf"]
 
 
-def test_of_three_hosts_each_is_judged_by_the_services_that_it_may_serve() -> None:
+def test_of_three_nodes_each_is_evaluated_by_the_egress_ips_that_it_may_serve() -> None:
     snapshots = seen_in_zones()
     pair = snapshots[1].cluster
     pair.hosts["nat-c"], pair.takers = pair.hosts.pop("nat-a"), {"nat-c": True}

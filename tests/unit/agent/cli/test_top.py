@@ -58,7 +58,7 @@ def test_only_what_came_between_the_readings_counts() -> None:
     assert seen.all.bytes == 770 + 4300
 
 
-def test_what_ends_while_the_table_is_read_counts_once() -> None:
+def test_a_connection_that_ends_while_the_table_is_read_counts_once() -> None:
     """An old connection that the first reading did not meet any more is none that has just begun."""
     seen = traffic(table((CLIENT, 1, (1, 10, 0, 0))))
     seen.end(table((CLIENT, 9, (1000, 10**9, 0, 0)), (CLIENT, 1, (2, 30, 0, 0))), is_early=True)
@@ -73,7 +73,7 @@ def test_a_connection_with_the_ports_of_an_old_one_counts_from_nothing() -> None
     assert (seen.all.sent, seen.missed) == (7, 0)
 
 
-def test_an_end_that_nobody_told_is_noticed() -> None:
+def test_a_connection_that_ends_without_an_event_is_noticed() -> None:
     """A kernel without replication tells of connections that began while somebody listened."""
     seen = traffic(table((CLIENT, 1, (1, 10, 0, 0)), (CLIENT, 2, (1, 10, 0, 0)), (CLIENT, 3, (1, 10, 0, 0))))
     seen.end(table((CLIENT, 1, (1, 10, 0, 0))))
@@ -81,7 +81,7 @@ def test_an_end_that_nobody_told_is_noticed() -> None:
     assert seen.missed == 1
 
 
-def test_connections_without_counters_are_told() -> None:
+def test_connections_without_counters_are_reported() -> None:
     seen = traffic(table((CLIENT, 1, None)))
     seen.close(table((CLIENT, 1, None), (CLIENT, 2, (1, 10, 1, 20))))
     assert numbers(seen.all) == (10, 20, 2, 2, 1, 30)
@@ -203,7 +203,7 @@ def test_the_screen_has_rates_under_their_names(
         (0, OSError, top.FAILED, "could not read"),
     ],
 )
-def test_it_says_why_there_is_nothing_to_show(
+def test_it_reports_why_there_is_nothing_to_show(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], user: int, networks: Any, code: int, told: str
 ) -> None:
     monkeypatch.setattr(top.os, "geteuid", lambda: user)
@@ -222,7 +222,7 @@ def test_programs_get_json_at_once_from_a_host_without_clients(monkeypatch: pyte
     assert (json.loads(capsys.readouterr().out)["clients"], look.call_args.args[0]) == ([], 0)
 
 
-def test_ctrl_c_ends_the_look_early_and_what_was_seen_is_shown(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
+def test_ctrl_c_ends_the_sampling_early_and_shows_the_results(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
     ends = MagicMock(lost=False, pieces=[], **{"receive.side_effect": [0, KeyboardInterrupt, 0]})
     ends.__enter__.return_value = ends
     monkeypatch.setattr(conntrack, "Events", lambda: ends)

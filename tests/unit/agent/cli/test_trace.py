@@ -72,7 +72,7 @@ def test_a_name_server_that_hangs_delays_no_trace(monkeypatch: pytest.MonkeyPatc
     is_over.set()
 
 
-def test_the_last_good_address_stands_in_for_a_name_server(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_last_good_address_replaces_a_failed_name_server(monkeypatch: pytest.MonkeyPatch) -> None:
     known = {"known.example": ["192.0.2.2"]}
     answers = [[(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("192.0.2.1", 443))], OSError, OSError]
     monkeypatch.setattr(socket, "getaddrinfo", Mock(side_effect=answers))
@@ -87,7 +87,7 @@ def test_the_last_good_address_stands_in_for_a_name_server(monkeypatch: pytest.M
     ("found", "out", "err"),
     [([], "This node is not active.\n", ""), ([ProbeUnavailable("no client")], "", "no client\n")],
 )
-def test_where_nothing_was_tried_it_says_why(
+def test_a_skipped_trace_reports_its_reason(
     found: list[Any], out: str, err: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(trace.os, "geteuid", lambda: 0)

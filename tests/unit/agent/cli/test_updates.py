@@ -36,7 +36,7 @@ def test_the_holder_leaves_the_clusters_packages_alone_and_the_standby_takes_the
     assert not updates.may_restart(alone)
 
 
-def test_nobody_restarts_what_may_be_about_to_take_the_interface() -> None:
+def test_a_node_that_may_be_about_to_take_over_is_not_restarted() -> None:
     found = seen("nat-b")
     assert found.cluster
     found.cluster.holder, found.barred_code = "", "released"
@@ -47,7 +47,7 @@ def test_nobody_restarts_what_may_be_about_to_take_the_interface() -> None:
     assert updates.may_restart(found)
 
 
-def test_what_apt_reads_and_what_waits(
+def test_the_list_for_apt_and_the_deferred_packages(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     for name in ("APT_CONFIG_FILE", "PENDING_UPGRADES_FILE"):
@@ -76,7 +76,7 @@ def test_one_service_that_is_here_holds_the_clusters_packages_back(
     assert ("corosync" in (tmp_path / "apt.conf").read_text()) == is_held
 
 
-def test_a_restart_that_waits_is_told_on_each_host() -> None:
+def test_a_deferred_restart_is_reported_on_each_node() -> None:
     found = seen("nat-b")
     found.restarts = ["corosync.service"]
     (trouble,) = troubles.find(found)
@@ -85,7 +85,7 @@ def test_a_restart_that_waits_is_told_on_each_host() -> None:
     )  # fmt: skip
 
 
-def test_the_holder_says_what_waits() -> None:
+def test_the_active_node_lists_the_deferred_upgrades() -> None:
     found = seen("nat-a")
     found.updates = ["corosync"]
     (trouble,) = troubles.find(found)
@@ -134,7 +134,7 @@ def host(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_services_with_replaced_libraries_are_told_until_they_are_new(
+def test_services_with_replaced_libraries_are_reported_until_they_restart(
     host: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert needs_restart.reasons() == []  # nobody has looked yet
@@ -172,7 +172,7 @@ def test_a_boot_is_asked_for_by_what_is_so_now(
     ]
 
 
-def test_what_waits_is_not_forgotten_when_apt_fails(
+def test_deferred_upgrades_are_remembered_when_apt_fails(
     host: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(updates, "PENDING_UPGRADES_FILE", str(host / "PENDING_UPGRADES_FILE"))
@@ -185,7 +185,7 @@ def test_what_waits_is_not_forgotten_when_apt_fails(
     assert (updates.main(["tell"]), (host / "PENDING_UPGRADES_FILE").read_text()) == (1, "corosync\n")
 
 
-def test_apt_has_the_hosts_environment_and_cannot_wait_for_ever(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_apt_gets_the_nodes_environment_and_a_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     run = Mock()
     monkeypatch.setattr(subprocess, "run", run)
     updates._simulated()

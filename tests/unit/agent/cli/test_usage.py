@@ -37,7 +37,7 @@ FILES = Path(__file__).parents[4] / "roles" / "cluster" / "files"
         ([], "usage: "),
     ],
 )
-def test_what_is_mistyped_is_named(typed: list[str], said: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_mistyped_argument_is_named(typed: list[str], said: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert status.main(typed) == 3
     told = capsys.readouterr()
     assert told.err.startswith(said)
@@ -62,7 +62,7 @@ def test_so_is_an_option(program: Any, typed: list[str], said: str, capsys: pyte
 
 
 @pytest.mark.parametrize("typed", ["--version", "-V", "version"])
-def test_it_says_its_release(typed: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_it_prints_its_version(typed: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert status.main([typed]) == 0
     assert capsys.readouterr().out == f"evernat.aws {__version__}\n"
     assert status.as_data([seen()], [])["version"] == __version__
@@ -121,7 +121,7 @@ def test_the_other_host_can_be_found_from_here(monkeypatch: pytest.MonkeyPatch, 
     assert (second["address"], second["zone"], second["instance_id"]) == (None, None, None)
 
 
-def test_who_has_rules_of_his_own_reads_why_there_is_no_fast_path() -> None:
+def test_status_explains_that_foreign_rules_disable_the_fast_path() -> None:
     found = seen("nat-a")
     found.fast_path_yields_to = ["ip filter FORWARD"]
     text = "\n".join(status.format_lines([found], troubles.find(found), 0.0))
@@ -142,7 +142,7 @@ def settings(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
 SECRET = "https://hooks.example.com/services/T000/SECRET"
 
 
-def test_a_test_event_tells_whether_it_came(
+def test_a_test_event_reports_whether_it_arrived(
     settings: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert events.main(["--test"]) == 1

@@ -148,7 +148,7 @@ def test_an_event_names_its_service(spool: Path, environ: dict[str, str], text: 
 
 
 @pytest.mark.parametrize("now", ["member", "lost"])
-def test_of_a_host_that_comes_or_goes_the_other_one_tells(spool: Path, now: str) -> None:
+def test_the_peer_reports_a_node_that_joins_or_leaves(spool: Path, now: str) -> None:
     settings(spool, webhook="http://localhost/")
     events_alert.handle_alert(alert(kind="node", node="nat-b", desc=now))
     assert events_spool.waiting(events_spool.WEBHOOK) == []
@@ -180,7 +180,7 @@ def test_damaged_settings_name_no_target(spool: Path, text: str) -> None:
     assert events_spool.read_settings() == {}
 
 
-def test_an_alerts_own_reason_is_none_and_deliver_looks_for_it(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_alert_has_no_reason_and_the_delivery_looks_it_up(monkeypatch: pytest.MonkeyPatch) -> None:
     """Pacemaker's description is the exit code's: "Service is active but might fail soon"."""
     event = events_alert.read_alert({**operation("monitor", "190"), "CRM_alert_node": "nat-a"})
     assert event is not None
@@ -241,7 +241,7 @@ def test_an_event_that_a_target_refuses_for_good_holds_nothing_up(spool: Path, l
     [(200, None), (204, None), (301, delivery.Refused), (400, delivery.Refused), (401, delivery.Refused)]
     + [(status, ApiError) for status in (408, 425, 429, 500, 503)],
 )
-def test_what_a_webhooks_answer_means(monkeypatch: pytest.MonkeyPatch, status: int, fate: Any) -> None:
+def test_webhook_responses_are_classified(monkeypatch: pytest.MonkeyPatch, status: int, fate: Any) -> None:
     """As Prometheus' Alertmanager has it: what is refused is not sent again, what is not taken now is."""
     answer = Response(status, b"", None)
     monkeypatch.setattr(HttpClient, "request", lambda *arguments: answer)
@@ -331,7 +331,7 @@ class Receiver:
         self.now += seconds
 
 
-def test_what_waits_is_sent_in_its_order_once_the_target_is_back(spool: Path, log: Recorder) -> None:
+def test_queued_events_are_sent_in_order_once_the_target_is_back(spool: Path, log: Recorder) -> None:
     for number in range(5):
         events_spool.enqueue({"number": number}, events_spool.WEBHOOK)
         events_spool.enqueue({"number": number}, events_spool.TOPIC)
@@ -374,7 +374,7 @@ def test_a_journal_that_is_stuck_holds_no_alert_up(spool: Path) -> None:
     assert len(events_spool.waiting(events_spool.WEBHOOK)) == 1
 
 
-def test_everyday_business_is_told_to_nobody(spool: Path) -> None:
+def test_routine_events_are_not_sent(spool: Path) -> None:
     settings(spool, webhook="http://localhost/")
     assert (events_alert.handle_alert(operation("monitor")), events_spool.waiting(events_spool.WEBHOOK)) == (0, [])
 

@@ -230,7 +230,7 @@ def test_the_table_knows_what_harms(command: str) -> None:
     assert not is_harmless(command)
 
 
-def test_the_page_says_beside_each_risky_command_when_it_is_none() -> None:
+def test_the_runbook_warns_beside_each_risky_command() -> None:
     text = RUNBOOK.read_text()
     steps = re.split(r"^(?=#|\d+\. )", text, flags=re.M)
     commands = [(step, line) for step in steps for line in re.findall(r"^ *\$ (?:sudo )?(.+)$", step, re.M)]
@@ -258,7 +258,7 @@ def lost_in_maintenance() -> Snapshot:
     return found
 
 
-def test_in_an_outage_nobody_is_told_to_restart_the_replication() -> None:
+def test_during_an_outage_no_fix_restarts_the_replication() -> None:
     """Its replica is all that is left of the connections."""
     found = lost_in_maintenance()
     found.no_replication = "no answer within 2 s"
@@ -302,7 +302,7 @@ REASONS: dict[str, tuple[Callable[[Snapshot], object], str, str]] = {
 
 
 @pytest.mark.parametrize("name", REASONS)
-def test_who_is_woken_reads_the_reason_and_its_remedy_first(name: str) -> None:
+def test_an_alert_starts_with_the_reason_and_its_fix(name: str) -> None:
     change, text, remedy = REASONS[name]
     found = lost_in_maintenance()
     assert found.cluster
@@ -314,7 +314,7 @@ def test_who_is_woken_reads_the_reason_and_its_remedy_first(name: str) -> None:
     assert remedy in first.remedy
 
 
-def test_a_fence_device_says_why_it_does_not_run() -> None:
+def test_a_fence_device_reports_why_it_does_not_run() -> None:
     found = seen()
     assert found.cluster
     found.cluster.idle_fences = ["gone"]
@@ -354,7 +354,7 @@ def test_a_lost_host_that_serves_is_left_running(why: str) -> None:
     assert [each.kind for each in troubles.find(found)] == ["host-lost"]
 
 
-def test_of_three_hosts_it_is_said_whose_clients_nobody_could_take_over() -> None:
+def test_with_three_nodes_the_clients_without_a_standby_are_named() -> None:
     """The one that is ready stood beside "no standby could take over"."""
     snapshots = seen_in_zones("nat-a")
     for found in snapshots:

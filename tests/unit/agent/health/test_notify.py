@@ -37,7 +37,7 @@ class Pair:
         return told
 
 
-def test_what_lasts_is_told_once_and_so_is_its_end() -> None:
+def test_a_lasting_problem_and_its_end_are_each_sent_once() -> None:
     pair = Pair()
     assert pair.looks(30, "critical", "warning") == []  # a planned move
     assert pair.looks(60) == []
@@ -75,7 +75,7 @@ def tellers(snapshots: dict[str, list[Snapshot]]) -> dict[str, list[str]]:
     return found
 
 
-def test_one_host_tells() -> None:
+def test_only_one_node_sends_a_problem() -> None:
     def of(here: str) -> list[Snapshot]:
         found = seen(here)
         assert found.cluster
@@ -96,7 +96,7 @@ def test_one_host_tells() -> None:
     assert tellers({"nat-a": zones}) == {"no-cluster": ["nat-a"]}
 
 
-def test_a_look_spools_it_for_the_webhook(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_a_check_queues_the_problem_for_the_webhook(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     for target in (spool.WEBHOOK, spool.TOPIC):
         (tmp_path / target).mkdir()
     monkeypatch.setattr(spool, "SPOOL_DIR", str(tmp_path))
@@ -152,7 +152,7 @@ def test_the_journal_has_what_needs_a_person_and_its_end(monkeypatch: pytest.Mon
     assert lines[1]["MESSAGE"] == f"Resolved: {lines[0]['MESSAGE']}"
 
 
-def test_the_same_trouble_is_told_for_each_service_and_each_host(
+def test_the_same_problem_is_sent_for_each_egress_ip_and_each_node(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     told, clock, found = [], [1000.0], []

@@ -69,7 +69,7 @@ def test_a_host_is_as_old_as_its_first_process(here: Host, monkeypatch: pytest.M
     assert here.seen("uptime") == (12.0,)
 
 
-def test_without_root_the_rest_is_named_and_not_judged(here: Host) -> None:
+def test_without_root_the_skipped_checks_are_named_and_not_evaluated(here: Host) -> None:
     here.faults, here.watcher = ["link ens6 is down"], None
     here.write(f"{INTERFACE_ID}.drift", "of drift\n")
     *nothing, unseen = here.seen("faults", "watcher", "drift", "replication", "outdated", "unseen", is_root=False)
@@ -80,7 +80,7 @@ def test_without_root_the_rest_is_named_and_not_judged(here: Host) -> None:
 
 
 @pytest.mark.parametrize(("serves", "faults"), [(True, ["link ens6 is down", "no SNAT"]), (False, ["no SNAT"])])
-def test_the_standby_is_judged_by_its_data_path_alone(here: Host, serves: bool, faults: list[str]) -> None:
+def test_the_standby_is_evaluated_by_its_data_path_alone(here: Host, serves: bool, faults: list[str]) -> None:
     here.serves, here.faults, here.missing = serves, ["link ens6 is down"], ["no SNAT"]
     here.write("PENDING_UPGRADES_FILE", "corosync\n")
     assert here.seen("here", "faults", "updates") == (serves, faults, ["corosync"] * serves)
@@ -93,7 +93,7 @@ def test_the_data_path_is_checked_by_its_command_unless_the_kernel_is_as_it_was(
     assert here.paths == [(settings.data_path, data_path.STATE_FILE.format(INTERFACE_ID))]
 
 
-def test_what_cannot_be_read_is_no_health(here: Host) -> None:
+def test_unreadable_state_does_not_count_as_healthy(here: Host) -> None:
     here.missing = ["unknown"]
     assert here.seen("check_error") == ("no answer within 5 s",)
     here.faults = ["unreadable"]
@@ -130,7 +130,7 @@ def test_without_pacemaker_the_settings_come_from_the_disk(here: Host) -> None:
 
 
 @pytest.mark.parametrize(("answer", "takers"), [((0, "<r/>"), {"nat-b": False}), ((1, TAKES), {}), ((0, "no XML"), {})])
-def test_only_the_schedulers_answer_says_who_could_take_over(here: Host, answer: Any, takers: Any) -> None:
+def test_only_the_scheduler_decides_which_nodes_could_take_over(here: Host, answer: Any, takers: Any) -> None:
     here.outputs[" ".join(commands.SIMULATE_COMMAND)] = answer
     assert here.seen("cluster")[0].takers == takers
 
@@ -151,7 +151,7 @@ def test_half_an_answer_of_pacemaker_is_none(here: Host, command: Any, answer: A
 
 
 @pytest.mark.parametrize("answer", ['<status code="102" message="Not connected"/>', "Not connected\n"])
-def test_pacemakers_error_is_told_in_its_own_words(here: Host, answer: str) -> None:
+def test_pacemakers_error_is_quoted(here: Host, answer: str) -> None:
     here.outputs[" ".join(commands.CRM_MON_COMMAND)] = (102, answer)
     assert here.seen("no_cluster") == ("Not connected",)
 
@@ -193,7 +193,7 @@ def test_a_member_that_a_link_does_not_reach(here: Host) -> None:
         ((0, "?"), "conntrackd -s printed"),
     ],
 )
-def test_a_conntrackd_that_does_not_tell(here: Host, answer: tuple[int, str], why: str) -> None:
+def test_an_unresponsive_conntrackd(here: Host, answer: tuple[int, str], why: str) -> None:
     here.outputs["conntrackd -s"] = answer
     replication, told = here.seen("replication", "no_replication")
     assert (replication, told[: len(why)]) == (None, why)
@@ -214,7 +214,7 @@ def test_where_a_replica_lacks_connections_the_chains_of_others_are_named(
 @pytest.mark.parametrize(
     ("product", "told"), [("t4g.small\n", "t4g.small"), ("HVM domU 4.2", ""), ("KVM", ""), ("", "")]
 )
-def test_what_aws_holds_back(here: Host, monkeypatch: pytest.MonkeyPatch, product: str, told: str) -> None:
+def test_aws_network_limits_are_read(here: Host, monkeypatch: pytest.MonkeyPatch, product: str, told: str) -> None:
     throttled_packets = SimpleNamespace(totals={"pps": 7}, recent_limits=lambda now: ["pps"])
     monkeypatch.setattr(throttling, "load", lambda: throttled_packets)
     here.write("INSTANCE_TYPE_FILE", product)
@@ -256,7 +256,7 @@ def test_each_service_knows_all_new_instances_and_since_when_a_host_is_gone(
     assert [each.gone for each in snapshot.take(True)] == [{}, {}]
 
 
-def test_each_service_has_a_survey_and_each_conntrackd_is_told_once(here: Host) -> None:
+def test_each_egress_ip_has_a_snapshot_and_each_conntrackd_is_reported_once(here: Host) -> None:
     here.outputs.update(ZONES)
     snapshots = snapshot.take(True)
     assert [each.service.name for each in snapshots] == ["nat-a", "nat-b"]
@@ -284,7 +284,7 @@ def test_a_host_that_hides_its_first_process_has_not_just_booted(here: Host, mon
     assert here.seen("uptime") == (float("inf"),)
 
 
-def test_files_of_any_bytes_tell_nothing(here: Host) -> None:
+def test_corrupt_files_are_ignored(here: Host) -> None:
     here.outputs.update({" ".join(each): (102, "") for each in (commands.CRM_MON_COMMAND, commands.CIB)})
     for name in ("ELASTIC_IP_FILE", "HOSTS_FILE", "CIB_FILE"):
         (here.folder / name).write_bytes(b"\xff\xfe")

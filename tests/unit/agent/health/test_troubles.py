@@ -55,19 +55,19 @@ CHECK, ACL = "cut-off: the source/dest check is on", "cut-off: the network ACL a
         ({"here": "nat-b", "barred": 0, "barred_code": "released"}, []),
     ],
 )
-def test_what_is_a_trouble(facts: dict[str, Any], told: list[str]) -> None:
+def test_states_that_are_problems(facts: dict[str, Any], told: list[str]) -> None:
     assert [f"{each.kind} {each.host}" for each in troubles.find_all([changed(**facts)])] == told
     assert [f"{each.kind} {each.host}" for each in troubles.find(changed(**facts))] == told
 
 
-def test_of_all_services_each_trouble_is_told_and_the_worst_first() -> None:
+def test_each_problem_of_all_egress_ips_is_listed_with_the_worst_first() -> None:
     first, second = seen_in_zones("nat-a")
     first.drift, second.drift = ["a security group is missing"], ["a route table is missing", CHECK]
     told = [(each.kind, each.service) for each in troubles.find_all([first, second])]
     assert told == [("cut-off", "nat-b"), ("drift", "nat-a"), ("drift", "nat-b")]
 
 
-def test_without_pacemaker_a_host_still_tells_its_own_troubles() -> None:
+def test_without_pacemaker_a_node_still_reports_its_own_problems() -> None:
     found = changed(faults=["link ens6 is down"], watcher="it hangs", no_replication="it does not run")
     found.cluster = None
     assert [each.kind for each in troubles.find(found)] == ["broken", "watcher", "no-cluster"]
@@ -94,7 +94,7 @@ def test_without_pacemaker_a_host_still_tells_its_own_troubles() -> None:
         ({"b": {"attributes": {"barred": "1", "replica": "0"}}}, "some connections: a failover would lose them"),
     ],
 )
-def test_what_a_trouble_says(facts: dict[str, Any], words: str) -> None:
+def test_the_text_of_a_problem(facts: dict[str, Any], words: str) -> None:
     assert words in troubles.find(changed(**facts))[0].text
 
 
@@ -124,7 +124,7 @@ def test_a_trouble_claims_no_harm_that_it_does_not_do(facts: dict[str, Any], tex
         ({"b": {"joined": None, "watches": False}}, False),
     ],
 )
-def test_nobody_is_told_to_wait_for_what_does_not_end_by_itself(facts: dict[str, Any], waits: bool) -> None:
+def test_waiting_is_advised_only_for_transient_problems(facts: dict[str, Any], waits: bool) -> None:
     assert troubles.find(changed(**facts))[0].remedy.startswith("wait") == waits
 
 
@@ -137,7 +137,7 @@ def test_a_host_that_leaves_right_after_it_came_is_not_joining(facts: dict[str, 
 
 
 @pytest.mark.parametrize("facts", [{"b": {"taken_back": NOW + 90}}, {"b": {"online": False}, "gone": {"nat-b": NOW}}])
-def test_a_host_that_aws_replaces_wakes_nobody(facts: dict[str, Any]) -> None:
+def test_a_node_that_aws_is_replacing_raises_no_alert(facts: dict[str, Any]) -> None:
     (trouble,) = troubles.find(changed(**facts))
     assert (trouble.level, trouble.passes) == (catalog.INFO, True)
 
@@ -166,7 +166,7 @@ def test_a_firewall_is_blamed_for_the_replication_alone() -> None:
         ({"b": {"watches": False}}, False),
     ],
 )
-def test_who_would_take_over(facts: dict[str, Any], is_ready: bool) -> None:
+def test_which_nodes_would_take_over(facts: dict[str, Any], is_ready: bool) -> None:
     found = changed("nat-b", **facts)
     assert [troubles.is_ready(found, name) for name in ("nat-a", "nat-b", "nat-c")] == [True, is_ready, False]
 
@@ -181,7 +181,7 @@ def test_who_would_take_over(facts: dict[str, Any], is_ready: bool) -> None:
         ({"pair": NOBODY, "a": STANDBY}, ", because nat-a is in Pacemaker's standby mode", False),
     ],
 )
-def test_why_nobody_serves(facts: dict[str, Any], said: str, passes: bool) -> None:
+def test_the_reason_why_no_node_is_active(facts: dict[str, Any], said: str, passes: bool) -> None:
     trouble = troubles.find(changed("nat-b", barred_code="", **facts))[0]
     assert (trouble.message, trouble.passes) == (f"no node is active for the floating ENI{said}", passes)
     assert (trouble.remedy == outage.WAIT_FIX) == ("yet" in said)

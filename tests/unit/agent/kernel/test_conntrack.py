@@ -43,7 +43,7 @@ def test_the_table_is_read_to_its_end_or_not_at_all(wire: Mock, monkeypatch: pyt
         conntrack.dump()
 
 
-def test_a_connections_number_and_counters_are_told_from_what_else_it_has() -> None:
+def test_a_connections_id_and_counters_are_parsed_from_among_its_attributes() -> None:
     sent, received, other = (attribute(name, struct.pack(">4xQ4xQ", name, name * 100)) for name in (9, 10, 20))
     whole = message("10.0.2.1", more=attribute(24, b"odd") + attribute(12, b"four") + sent + received + other)
     without_ends = struct.pack("=IHHII4x", 20, conntrack.NEW, 0, 1, 0)
@@ -51,7 +51,7 @@ def test_a_connections_number_and_counters_are_told_from_what_else_it_has() -> N
     assert [each[1::3] for each in conntrack.read(piece)] == [(b"four", (9, 900, 10, 1000)), (b"", None)]
 
 
-def test_connections_that_end_are_heard_and_a_loss_of_some_is_told(wire: Mock) -> None:
+def test_connection_end_events_are_received_and_their_loss_is_reported(wire: Mock) -> None:
     other = message("10.0.2.2", conntrack.GET)
     ended = other + message("10.0.2.1", conntrack.DELETE) + other
     wire.recv.side_effect = [ended, socket.timeout(), OSError(errno.ENOBUFS, ""), BlockingIOError(), PermissionError()]

@@ -16,7 +16,7 @@ from evernat.util import process
 from evernat.util.deadline import Deadline
 
 
-def test_a_command_that_does_not_know_a_question_tells_nothing(tmp_path: Path) -> None:
+def test_a_command_without_the_subcommand_returns_nothing(tmp_path: Path) -> None:
     command = tmp_path / "router"
     command.write_text('#!/bin/sh\necho one; echo "$1"; [ "$1" = clients ]\n')
     command.chmod(0o755)

@@ -32,7 +32,7 @@ def driver(kernel: object, code: int, request: bytes) -> None:
     ctypes.memmove(address, answer, len(answer))
 
 
-def test_only_links_whose_driver_counts_are_told(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_links_whose_driver_has_counters_are_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     links = [Link(index, name, "", True, True) for index, name in enumerate(("lo", "ens5", "ens6"), 1)]
     counted = {("ens6", "rx_packets"): 100, ("ens6", "tx_packets"): 20}
     monkeypatch.setattr(Netlink, "links", lambda self: links)

@@ -87,7 +87,7 @@ def test_one_reply_is_enough(wire: Wire, settings: Any, number: int) -> None:
     assert len(wire.sent) == number
 
 
-def test_a_reply_to_somebody_else_is_none(wire: Wire, settings: Any) -> None:
+def test_a_reply_to_another_process_is_ignored(wire: Wire, settings: Any) -> None:
     wire.queue = [IP_HEADER, IP_HEADER + bytes(8) + b"a cookie"]
     assert not guard.answers(settings)
 
@@ -103,7 +103,7 @@ def test_errors_do_not_draw_the_wait_out(wire: Wire, monkeypatch: pytest.MonkeyP
     assert not icmp.answers(PRIMARY, "10.0.1.100", 1, 1.0)
 
 
-def test_requests_stay_valid_for_ever_and_with_any_process_id(wire: Wire, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_requests_stay_valid_indefinitely_and_with_any_process_id(wire: Wire, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(icmp, "os", Mock(getpid=lambda: 4_000_000, urandom=bytes))
     echo = icmp.Echo(PRIMARY, "10.0.1.100")
     echo._sequence = 0xFFFF
@@ -124,7 +124,7 @@ def test_late_replies_count_once(wire: Wire) -> None:
     assert (echo.drain(), echo.drain()) == (True, False)
 
 
-def test_a_host_that_cannot_ask_hears_nobody(wire: Wire, settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_node_that_cannot_send_gets_no_replies(wire: Wire, settings: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     wire.answered, wire.has_address = [1], False
     assert not guard.answers(settings)
     assert wire.is_closed

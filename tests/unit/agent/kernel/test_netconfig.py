@@ -129,7 +129,7 @@ def test_the_drops_of_all_processors_are_added_up(monkeypatch: pytest.MonkeyPatc
 @pytest.mark.parametrize(
     ("count", "most", "is_told"), [(0, 1000, False), (899, 1000, False), (900, 1000, True), (5, 0, False)]
 )
-def test_a_table_of_connections_without_room_is_told(
+def test_a_full_conntrack_table_is_reported(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, count: int, most: int, is_told: bool
 ) -> None:
     monkeypatch.setattr(conntrack_stats, "SYSCTL_PATH_PREFIX", f"{tmp_path}/nf_conntrack_")
@@ -358,7 +358,7 @@ def test_a_stop_lives_through_a_rename_at_each_moment(wanted: LinkConfig, renami
         assert netconfig.is_stopped(netconfig.read_view(wanted), wanted)
 
 
-def test_a_link_that_is_renamed_for_ever_is_an_error(
+def test_a_link_that_keeps_being_renamed_is_an_error(
     wanted: LinkConfig, renaming: Callable[[int], Renaming], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     kernel = renaming(0)
@@ -433,7 +433,7 @@ def test_nothing_leaves_without_nat_before_the_link_is_here(wanted: LinkConfig, 
     assert [each.args[0].source for each in kernel.add_rule.call_args_list] == ["10.0.1.100"]
 
 
-def test_a_monitor_judges_the_links_own_address_and_switches(wanted: LinkConfig, kernel: Mock) -> None:
+def test_a_monitor_checks_the_links_own_address_and_sysctl_settings(wanted: LinkConfig, kernel: Mock) -> None:
     kernel.addresses.return_value = [Address(2, "10.0.1.100", 32)]
     found = netconfig.faults(netconfig.read_view(wanted), wanted)
     assert {"address 10.0.1.100 is not on ens6", "net.ipv4.conf/ens6/forwarding is 0"} <= {*found}
@@ -451,13 +451,13 @@ def test_a_link_that_is_up_without_its_address_is_still_stopped(wanted: LinkConf
     assert (netconfig.tear_down(wanted), kernel.set_link.call_args_list) == (True, [call(3, up=False)])
 
 
-def test_a_rule_for_fewer_packets_does_not_stand_in_for_ours(wanted: LinkConfig, kernel: Mock) -> None:
+def test_a_narrower_rule_does_not_replace_ours(wanted: LinkConfig, kernel: Mock) -> None:
     kernel.rules.return_value = [Rule(100, 100, source="10.0.1.100"), Rule(100, 100, link="ens6", plain=False)]
     netconfig.configure(wanted)
     assert [each.args[0].link for each in kernel.add_rule.call_args_list] == ["ens6"]
 
 
-def test_a_link_that_goes_meanwhile_is_told_as_gone(wanted: LinkConfig, kernel: Mock) -> None:
+def test_a_link_that_disappears_meanwhile_is_reported_as_gone(wanted: LinkConfig, kernel: Mock) -> None:
     kernel.links.side_effect = [kernel.links(), [], []]
     assert netconfig.read_view(wanted).link is None
     with pytest.raises(netconfig.HostError, match="has gone"):

@@ -75,7 +75,7 @@ def test_a_hosts_own_interface_stays_up() -> None:
     assert (stopped["routes"], stopped["rules"]) == (serves["routes"], [FROM_ADDRESS])
 
 
-def test_a_clients_connection_and_who_is_in_its_way() -> None:
+def test_a_simulated_client_connection_and_its_obstacles() -> None:
     need("rules and a TUN device", "sh", "-c", "nft add table ip tried && ip tuntap add mode tun")
     told = told_by("filter_steps.py")
     assert told["stages"] == ["untranslated", "unanswered", "passed", "reply dropped", "stayed"]

@@ -62,7 +62,7 @@ def iptables_rule(target: str, address: str) -> bytes:
         (b"", False),
     ],
 )
-def test_snat_rules_are_told_from_others(expressions: bytes, found: bool) -> None:
+def test_snat_rules_are_distinguished_from_others(expressions: bytes, found: bool) -> None:
     assert netlink._is_snat(expressions, socket.inet_aton("10.0.1.100")) is found
 
 
@@ -255,7 +255,7 @@ def test_events_that_were_lost_end_the_wait_and_other_errors_are_raised() -> Non
         Netlink.wait_for_event(kernel, 0.25)
 
 
-def test_the_first_filter_that_counts_tells_how_many_packets_were_seen(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_first_counting_filter_gives_the_packet_count(monkeypatch: pytest.MonkeyPatch) -> None:
     counts = [(44, 0, bytes(20) + attribute(2, attribute(9, struct.pack("=2Q", seen, 1)))) for seen in (700, 5)]
     for filters, seen in (([], None), (counts, 700)):
         told = Netfilter([(44, 0, bytes(20)), *filters, (netlink.NLMSG_DONE, 0, b"")])
@@ -285,7 +285,7 @@ def result(sequence: int, code: int, kind: int = netlink.NLMSG_ERROR) -> bytes:
     return struct.pack("=IHHIIi", 20, kind, 0, sequence, 0, -code)
 
 
-def test_a_socket_hears_its_groups_until_it_is_closed(wire: Mock) -> None:
+def test_a_socket_receives_its_groups_until_it_is_closed(wire: Mock) -> None:
     with Netlink(groups=netlink.RTMGRP_LINK):
         wire.bind.assert_called_once_with((0, netlink.RTMGRP_LINK))
     wire.close.assert_called_once()

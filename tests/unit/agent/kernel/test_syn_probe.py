@@ -71,7 +71,7 @@ def test_a_connection_is_tried_until_its_answer_is_back_and_then_ended(
 
 
 @pytest.mark.parametrize(("mac", "said"), [(MAC, "tc: no mirred"), ("02:00:00:00:00:02", "no link has the MAC")])
-def test_what_this_host_lacks_for_a_try_is_no_fault_of_its_forwarding(machine: Mock, mac: str, said: str) -> None:
+def test_a_missing_prerequisite_of_the_probe_is_no_forwarding_fault(machine: Mock, mac: str, said: str) -> None:
     machine.run.return_value = Mock(returncode=1, stderr="no mirred\n")
     with pytest.raises(syn_probe.ProbeUnavailable, match=said):
         syn_probe.connect(mac, CLIENT, (SERVER, 443))

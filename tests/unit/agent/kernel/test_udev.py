@@ -34,7 +34,7 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 @pytest.mark.parametrize(
     ("record", "named"), [(None, False), ("", False), ("V:1\n", False), (RENAMING, False), (DONE, True)]
 )
-def test_its_record_tells_whether_udev_is_done(run: Path, record: str | None, named: bool) -> None:
+def test_the_udev_record_shows_whether_udev_is_done(run: Path, record: str | None, named: bool) -> None:
     if record is not None:
         (run / "data/n3").write_text(record)
     assert udev.wait_until_named(LINK, Deadline(0.01)) is named
@@ -52,7 +52,7 @@ def test_a_link_that_has_its_new_name_is_waited_for_no_longer(run: Path, monkeyp
     assert udev.wait_until_named(LINK, Deadline(0.01))
 
 
-def test_nobody_waits_where_no_udev_serves(run: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_there_is_no_wait_without_udev(run: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert not udev.wait_until_named(LINK, Deadline(0.0))
     (run / "control").unlink()
     assert udev.wait_until_named(LINK, Deadline(0.0))
@@ -61,7 +61,7 @@ def test_nobody_waits_where_no_udev_serves(run: Path, monkeypatch: pytest.Monkey
     assert udev.wait_until_named(LINK, Deadline(0.0))
 
 
-def test_nobody_waits_outside_the_network_of_the_first_process(run: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_there_is_no_wait_outside_the_initial_network_namespace(run: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(udev, "INIT_PROC_DIR", str(run))
     assert udev.wait_until_named(LINK, Deadline(0.0))  # it cannot be seen
     (run / "ns/net").mkdir(parents=True)

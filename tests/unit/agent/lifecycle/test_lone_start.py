@@ -34,7 +34,7 @@ CIB = RECORDED / "cib.xml"
     ("who", "may_serve"),
     [(UNATTACHED, True), (ATTACHED_HERE, True), (PEER_STOPPED, True), (PEER_IMPAIRED, True), (PEER_RUNNING, False)],
 )
-def test_ec2_says_whether_it_may_serve(who: str, may_serve: bool) -> None:
+def test_ec2_decides_whether_the_node_may_become_active(who: str, may_serve: bool) -> None:
     assert lone_start.evaluate(lambda: False, lambda: Observation(who)) == ((who, "") if may_serve else ("", who))
 
 
@@ -109,7 +109,7 @@ def test_a_free_interface_is_taken_when_the_other_host_had_its_time(machine: Mac
     assert [level for level, _fields in machine.log.lines] == ["notice"]
 
 
-def test_it_waits_for_a_host_that_runs_and_says_so_once(machine: Machine) -> None:
+def test_it_waits_for_a_running_peer_and_logs_that_once(machine: Machine) -> None:
     assert lone_start.main() == 0
     assert machine.cancelled_at == 0
     assert len(machine.log.lines) == 1

@@ -68,7 +68,9 @@ def test_a_package_that_is_removed_ends_its_service(machine: Machine, want: str,
     assert policy_rc.main(["corosync.service", "stop"]) == answer
 
 
-def test_what_was_restarted_since_waits_no_more(machine: Machine, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_service_that_has_restarted_is_no_longer_deferred(
+    machine: Machine, capsys: pytest.CaptureFixture[str]
+) -> None:
     policy_rc.main(["corosync.service", "restart"])
     policy_rc.main(["conntrackd.service", "restart"])
     machine.processes = {"90": "corosync", "73": "conntrackd"}

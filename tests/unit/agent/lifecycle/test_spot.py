@@ -93,7 +93,7 @@ def test_the_notice_is_a_planned_move(monkeypatch: pytest.MonkeyPatch, log: Reco
     assert host.asked == ["spot/instance-action"] * 2
 
 
-def test_a_refused_move_is_told(monkeypatch: pytest.MonkeyPatch, log: Recorder) -> None:
+def test_a_refused_switchover_is_reported(monkeypatch: pytest.MonkeyPatch, log: Recorder) -> None:
     host: Any = Host(monkeypatch, NOTICE, moves=1)
     spot.poll_notice(host, log, "")
     assert (log.lines[0][0], "ended with 1" in log.last()["reason"]) == ("warning", True)
@@ -113,7 +113,7 @@ def test_when_it_ends(notice: str, at: int) -> None:
 
 
 @pytest.mark.parametrize("name", ["nat-a", "nat-b"])
-def test_both_hosts_say_that_one_is_taken_back(name: str) -> None:
+def test_both_nodes_report_the_interruption(name: str) -> None:
     """Nobody is called for it."""
     attributes = f'<node name="{name}">\n      <attribute name="barred"'
     assert MONITOR.count(attributes) == 1
@@ -126,7 +126,7 @@ def test_both_hosts_say_that_one_is_taken_back(name: str) -> None:
         assert status.exit_code(found, [trouble]) == 0
 
 
-def test_a_spot_instance_asks_for_ever_and_remembers_what_it_has_told(
+def test_a_spot_instance_keeps_polling_and_remembers_the_reported_notice(
     monkeypatch: pytest.MonkeyPatch, log: Recorder
 ) -> None:
     host: Any = Host(monkeypatch, "spot")

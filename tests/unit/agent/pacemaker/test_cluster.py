@@ -51,7 +51,7 @@ STATES = {
 
 
 @pytest.mark.parametrize("name", STATES)
-def test_who_serves(name: str) -> None:
+def test_the_active_node_is_parsed(name: str) -> None:
     """Two readers of crm_mon differed in half of these states."""
     role, pending, hosts, history, holder = STATES[name]
     done = "".join(
@@ -111,7 +111,7 @@ FAILED = eni('role="Started" failed="true"')
         *(("", name, False) for name in ("is_shared", "is_disabled")),
     ],
 )
-def test_what_crm_mon_tells_of_the_pair(monitor: str, name: str, value: Any) -> None:
+def test_the_cluster_state_is_parsed_from_crm_mon(monitor: str, name: str, value: Any) -> None:
     assert getattr(parsed(monitor), name) == value
 
 
@@ -132,7 +132,7 @@ def test_pacemaker_gives_a_host_up_after_so_many_failures(count: str, most: int,
         ("eni_monitor_5000", 190, ""),  # it complains, and serves
     ],
 )
-def test_what_has_failed_is_told_also_without_a_reason(operation: str, code: int, told: str) -> None:
+def test_a_failure_is_reported_even_without_a_reason(operation: str, code: int, told: str) -> None:
     failure = f'<failure node="nat-a" op_key="{operation}" exitcode="{code}" exitstatus="Timed Out"/>'
     host = parsed(f"<failures>{failure}</failures>").hosts["nat-a"]
     assert (host.failed, bool(host.failed_starts)) == (told, operation == "eni_start_0")
@@ -156,13 +156,13 @@ def test_a_host_serves_since_its_own_last_start() -> None:
 
 
 @pytest.mark.parametrize("resource", ["eni", "watch"])
-def test_a_complaint_is_told_also_without_a_reason(resource: str) -> None:
+def test_a_monitor_message_is_reported_even_without_a_reason(resource: str) -> None:
     cib = state("nat-a", (resource, "monitor", 100)).replace("op-status", 'rc-code="190" op-status')
     assert parsed("", cib).hosts["nat-a"].monitor_message == "no reason was given"
 
 
 @pytest.mark.parametrize(("crmd", "joined"), [("90", 90), ("online", 100), ("0", 100)])
-def test_a_host_has_joined_when_pacemaker_says_or_else_with_its_first_operation(crmd: str, joined: int) -> None:
+def test_a_nodes_join_time_comes_from_pacemaker_or_from_its_first_operation(crmd: str, joined: int) -> None:
     cib = state("nat-a", ("eni", "monitor", 300), ("watch", "start", 100), crmd=crmd)
     assert parsed("", cib).hosts["nat-a"].joined == joined
 
@@ -206,7 +206,7 @@ def test_with_a_host_per_zone_the_scheduler_is_asked_about_one_service() -> None
     assert [cluster.would_start_on(answer, "nat-b", each) for each in (service, Service("nat-b"))] == [True, False]
 
 
-def test_the_scheduler_is_told_that_all_other_hosts_are_out() -> None:
+def test_the_scheduler_is_asked_with_all_other_nodes_offline() -> None:
     nodes = "".join(f'<node id="{name}" uname="{name}"/>' for name in "abc")
     asked = cluster.failover_cib(f"<cib><configuration><nodes>{nodes}</nodes><constraints/></configuration></cib>", "a")
     assert [each.get("node") for each in ElementTree.fromstring(asked).iter("rsc_location")] == ["b", "c"]
@@ -223,7 +223,7 @@ def test_a_cib_that_is_no_xml_is_refused_and_none_has_the_interface_alone() -> N
         cluster.services("<cib")
 
 
-def test_one_of_two_links_that_is_lost_is_told() -> None:
+def test_the_loss_of_one_of_two_links_is_reported() -> None:
     links = "   LINK: 0 udp (10.0.1.4->10.0.2.4) enabled connected\n   LINK: 1 udp (10.0.1.5->10.0.2.5) enabled\n"
     assert cluster.lost_links(f"nodeid: 2 reachable\n{links}") == ["2"]
 
@@ -233,7 +233,7 @@ def test_a_failure_of_another_service_is_not_this_ones() -> None:
     assert parsed(f"<failures>{failure}</failures>").hosts["nat-a"].failed == ""
 
 
-def test_what_is_told_of_other_hosts_and_services_hides_nothing_of_this_one() -> None:
+def test_other_nodes_and_egress_ips_hide_nothing_about_this_one() -> None:
     failed = ("nat-c", "eip-nat-a"), ("nat-a", "eip-nat-b"), ("nat-a", "watch-nat-a")
     failures = "".join(f'<failure node="{host}" op_key="{of}_start_0" exitstatus="error"/>' for host, of in failed)
     given_up = '<resource_history id="eip-nat-a" fail-count="INFINITY"/>'

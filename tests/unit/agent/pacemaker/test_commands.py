@@ -56,7 +56,7 @@ def test_a_command_that_hangs_is_ended_at_the_deadline() -> None:
     assert child.returncode == -9
 
 
-def test_a_command_that_is_not_installed_is_told_so() -> None:
+def test_a_command_that_is_not_installed_is_reported() -> None:
     assert commands.end(commands.begin(["no-such-command"]), Deadline(1.0)) == (commands.NOT_RUN, "it is not installed")
 
 
@@ -101,7 +101,7 @@ def test_a_host_that_cannot_ask_pacemaker_is_neither_alone_nor_in_company(
     ("said", "has_lost"),
     [((0, "1 nat-a member\n2 nat-b lost\n"), True), ((0, "1 nat-a member\n2 lost member\n"), False), (AWAY, False)],
 )
-def test_a_host_is_lost_if_pacemaker_says_so(
+def test_a_node_is_lost_if_pacemaker_reports_that(
     monkeypatch: pytest.MonkeyPatch, said: tuple[int, str], has_lost: bool
 ) -> None:
     answer(monkeypatch, {"crm_node -l": said})
@@ -117,7 +117,7 @@ def test_a_host_is_lost_if_pacemaker_says_so(
         (AWAY, AWAY, False),
     ],
 )
-def test_pacemaker_is_idle_if_the_host_that_decides_says_so(
+def test_pacemaker_is_idle_if_its_dc_reports_that(
     monkeypatch: pytest.MonkeyPatch, who: tuple[int, str], state: tuple[int, str], is_idle: bool
 ) -> None:
     answer(monkeypatch, {"crmadmin -D": who, "crmadmin -S nat-b": state})
@@ -175,7 +175,7 @@ def test_a_command_is_found_in_sbin_speaks_english_and_gets_its_input(
     assert said == (0, f"{asked} C /run ann <cib/> \ufffd")
 
 
-def test_a_user_who_may_not_write_to_run_keeps_pacemakers_own_folder_for_shadows(
+def test_a_user_who_may_not_write_to_run_keeps_pacemakers_shadow_directory(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(commands, "os", mock.Mock(environ={}, access=lambda path, mode: False))

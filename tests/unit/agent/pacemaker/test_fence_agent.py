@@ -32,13 +32,13 @@ RealAccount = fence_agent.FencingClient
         ("a state of next year", "alive"),
     ],
 )
-def test_who_has_no_power_is_fenced(state: str | None, verdict: str) -> None:
+def test_an_instance_without_power_counts_as_fenced(state: str | None, verdict: str) -> None:
     states = {OWN: "running", PEER: state} if state else {OWN: "running"}
     assert fence_agent.classify(states, OWN, PEER)[0] == verdict
 
 
 @pytest.mark.parametrize("states", [{}, {PEER: "stopped"}])
-def test_an_answer_without_this_host_itself_tells_nothing(states: dict[str, str]) -> None:
+def test_a_response_without_this_instance_proves_nothing(states: dict[str, str]) -> None:
     """A wrong region or account knows neither of the two: the other one may serve."""
     verdict, told = fence_agent.classify(states, OWN, PEER)
     assert verdict == "unknown"
@@ -74,7 +74,7 @@ def test_a_host_that_is_not_known_to_be_down_is_not_fenced(verdict: str) -> None
         Passing("going", verdict).wait(60)
 
 
-def test_nobody_is_waited_for_longer_than_allowed() -> None:
+def test_no_wait_exceeds_the_timeout() -> None:
     time = Passing(*["going"] * 20)
     with pytest.raises(ocf.Failure, match="still after 9 s"):
         time.wait(10)
@@ -93,7 +93,7 @@ def test_the_states_are_read_from_all_reservations() -> None:
     assert fence_agent.states_of(root) == {OWN: "running", PEER: "stopping"}
 
 
-def test_the_metadata_service_tells_who_this_host_is_and_gives_its_rights(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_metadata_service_provides_the_instance_id_and_credentials(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(fence_agent, "find_instance_id", find := Mock(return_value=OWN))
     monkeypatch.setattr(fence_agent.session, "ec2_client", to_ec2 := Mock())
     assert RealAccount("eu-west-1").own == OWN
@@ -259,7 +259,9 @@ def test_a_wrong_option_is_named(options: dict[str, str], said: str, capsys: pyt
     ("arguments", "options"),
     [(["-o", "metadata"], {}), *((words, {"action": "metadata"}) for words in ([], ["-o"], ["-v", "off"]))],
 )
-def test_it_tells_what_it_is(arguments: list[str], options: dict[str, str], capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_agent_prints_its_metadata(
+    arguments: list[str], options: dict[str, str], capsys: pytest.CaptureFixture[str]
+) -> None:
     assert run(*arguments, **options) == 0
     root = ElementTree.fromstring(capsys.readouterr().out)
     assert root.get("name") == fence_agent.NAME

@@ -128,7 +128,7 @@ def test_an_unexpected_error_is_a_generic_failure_with_a_reason(capsys: pytest.C
     assert capsys.readouterr().err == "ocf-exit-reason:start failed: RuntimeError: two lines\n"
 
 
-def test_what_does_not_run_needs_no_reason(capsys: pytest.CaptureFixture[str]) -> None:
+def test_not_running_needs_no_reason(capsys: pytest.CaptureFixture[str]) -> None:
     agent = agent_of(Mock(side_effect=Failure("no link", ocf.OCF_NOT_RUNNING)))
     assert (agent.main(["start"], {"HA_LOGFACILITY": "none"}), capsys.readouterr().err) == (7, "")
 
@@ -315,7 +315,7 @@ def test_failure_has_a_generic_code_by_default() -> None:
     assert Failure("x").code == ocf.OCF_ERR_GENERIC
 
 
-def test_a_lock_tells_what_it_was_held_for_last(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_a_lock_records_its_last_action(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(lock, "LOCK_FILE", str(tmp_path / "{}.lock"))
     assert last_action("eni-1") == ""
     assert not is_locked("eni-1")
@@ -327,7 +327,7 @@ def test_a_lock_tells_what_it_was_held_for_last(monkeypatch: pytest.MonkeyPatch,
     assert last_action("eni-1") == "stop"
 
 
-def test_a_full_disk_keeps_nobody_from_the_lock(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_full_disk_does_not_prevent_locking(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "ftruncate", Mock(side_effect=OSError(28, "No space left on device")))
     with Lock("eni-1", Deadline(0.0), "stop") as locked:
         assert locked

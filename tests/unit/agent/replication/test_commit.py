@@ -90,7 +90,7 @@ def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Node]:
         file.unlink()
 
 
-def test_a_commit_tells_how_many_and_how_long(node: Node) -> None:
+def test_a_commit_returns_its_count_and_duration(node: Node) -> None:
     commit = node.committed(data_path="router")
     assert (commit.flows, commit.whole, commit.error, is_pickup_on()) == (20480, False, "", True)
     assert markers.read_start_time() is not None

@@ -106,7 +106,7 @@ def test_no_number_is_made_up(text: str) -> None:
 
 
 @pytest.mark.parametrize("number", ["\u00b2", "\uff11", "9" * 5000, "-1", "many"])
-def test_what_is_no_number_is_none(number: str) -> None:
+def test_a_value_that_is_not_a_number_is_none(number: str) -> None:
     """isdigit() takes more than int() does, and the thread of the follower must outlive that."""
     text = STATISTICS.format(flows=7, received=79).replace("           7\n", f"{number}\n")
     with pytest.raises(conntrackd.ReplicaError, match="printed no cache or traffic"):
@@ -114,7 +114,7 @@ def test_what_is_no_number_is_none(number: str) -> None:
 
 
 @given(broken(STATISTICS.format(flows=20480, received=79).encode()))
-def test_whatever_conntrackd_tells_is_read_or_refused(output: bytes) -> None:
+def test_any_conntrackd_output_is_parsed_or_refused(output: bytes) -> None:
     found = outcome(conntrackd.ReplicaError, lambda: conntrackd.parse_statistics(output.decode(errors="replace"), 5.0))
     assert isinstance(found, (conntrackd.Sample, conntrackd.ReplicaError))
 
@@ -202,7 +202,7 @@ def test_a_rejoined_host_asks_and_is_whole_once_the_answer_is_there(daemon: Conn
     assert daemon.asked == ["-n"]
 
 
-def test_nothing_is_asked_before_it_is_known_who_holds_the_interface(daemon: Conntrackd) -> None:
+def test_nothing_is_requested_until_the_active_node_is_known(daemon: Conntrackd) -> None:
     daemon.follower = Follower(daemon, lambda: daemon.number, lambda: daemon.now)
     daemon.steps(5)
     assert daemon.asked == []
@@ -218,7 +218,7 @@ def test_a_request_without_an_answer_is_repeated(daemon: Conntrackd) -> None:
     assert daemon.follower.whole
 
 
-def test_a_restarted_daemon_begins_anew(daemon: Conntrackd) -> None:
+def test_a_restarted_daemon_starts_over(daemon: Conntrackd) -> None:
     daemon.steps(5)
     assert daemon.follower.whole
     daemon.number = None
@@ -272,7 +272,7 @@ def test_each_change_wakes_it_and_nothing_else(monkeypatch: pytest.MonkeyPatch) 
     assert threads.Event.return_value.set.call_count == 3
 
 
-def test_a_peer_that_is_heard_again_is_asked_at_once_for_what_is_forgotten(daemon: Conntrackd) -> None:
+def test_a_peer_that_responds_again_is_asked_at_once_for_a_resync(daemon: Conntrackd) -> None:
     daemon.flows = 20
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(5)
@@ -301,9 +301,7 @@ def test_a_peer_that_falls_silent_is_noticed_and_asked_again_when_it_is_back(dae
 
 
 @pytest.mark.parametrize("serves", [True, False])
-def test_what_ended_unheard_is_forgotten_unless_this_replica_is_all_that_is_left(
-    daemon: Conntrackd, serves: bool
-) -> None:
+def test_stale_entries_are_flushed_unless_this_replica_is_the_only_copy(daemon: Conntrackd, serves: bool) -> None:
     """A host that was fenced is back with an empty table before the other one takes the interface."""
     daemon.follower.observe(here=False, answers=serves)
     daemon.steps(5)
@@ -360,7 +358,7 @@ def test_a_conntrackd_restart_during_a_failover_is_followed_by_a_resend(daemon):
     assert daemon.asked.count("-B") == 1
 
 
-def test_who_has_lost_the_interface_asks_at_once(daemon: Conntrackd) -> None:
+def test_a_node_that_has_lost_the_eni_requests_a_resync_at_once(daemon: Conntrackd) -> None:
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(5)
     daemon.follower.observe(here=True, answers=False)
@@ -477,7 +475,7 @@ def test_of_several_services_one_is_cleared_after_any_start_but_its_own_that_has
     assert (markers.is_replica_complete("eipalloc-1"), markers.is_replica_complete()) == (True, False)
 
 
-def test_what_a_start_commits_is_not_cleared_for_the_last_answers_of_the_old_holder(daemon: Conntrackd) -> None:
+def test_late_responses_from_the_old_active_node_do_not_clear_a_commit(daemon: Conntrackd) -> None:
     """A planned move: the start begins before three probes in a row were lost."""
     daemon.before_clearing = Mock()
     daemon.follower.observe(here=False, answers=True)
@@ -520,7 +518,7 @@ def test_a_start_that_came_in_between_keeps_what_it_has_committed(daemon: Conntr
     assert "-F" not in daemon.asked
 
 
-def test_what_a_start_that_was_refused_has_committed_is_cleared_in_the_end(daemon: Conntrackd) -> None:
+def test_the_commit_of_a_refused_start_is_cleared_eventually(daemon: Conntrackd) -> None:
     daemon.follower.observe(here=False, answers=True)
     daemon.steps(5)
     markers.record_start_time(daemon.now)
@@ -530,7 +528,7 @@ def test_what_a_start_that_was_refused_has_committed_is_cleared_in_the_end(daemo
     assert "-F" in daemon.asked
 
 
-def test_connections_are_kept_while_nobody_serves_or_this_host_does(daemon: Conntrackd) -> None:
+def test_connections_are_kept_while_no_node_or_this_node_is_active(daemon: Conntrackd) -> None:
     Path(markers.START_TIME_FILE).write_text("50.0")
     daemon.steps(20)
     daemon.follower.observe(here=True, answers=False)
@@ -538,7 +536,9 @@ def test_connections_are_kept_while_nobody_serves_or_this_host_does(daemon: Conn
     assert "-F" not in daemon.asked
 
 
-def test_what_a_full_run_did_not_take_is_written_later(daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_write_that_failed_on_a_full_run_directory_is_repeated(
+    daemon: Conntrackd, monkeypatch: pytest.MonkeyPatch
+) -> None:
     with monkeypatch.context() as full:
         full.setattr(markers, "write", _no_room)
         daemon.follower.observe(here=True, answers=False)
@@ -553,7 +553,7 @@ def _no_room(path: str, text: str) -> None:
     raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 
 
-def test_a_daemon_that_does_not_answer_is_told(daemon: Conntrackd) -> None:
+def test_an_unresponsive_daemon_is_reported(daemon: Conntrackd) -> None:
     daemon.steps(5)
     daemon.errors["-s"] = "conntrackd -s did not end within 2.0 s"
     daemon.steps(1)
@@ -671,6 +671,6 @@ def test_a_mark_that_cannot_even_be_made_fails_no_start(monkeypatch: pytest.Monk
         (["sleep", "20"], "did not end within 0.2 s"),
     ],
 )
-def test_a_command_that_fails_is_told(argv: list[str], reason: str) -> None:
+def test_a_failed_command_is_reported(argv: list[str], reason: str) -> None:
     with pytest.raises(conntrackd.ReplicaError, match=reason):
         conntrackd.run_command(argv, 0.2 if argv[0] == "sleep" else 60.0)

@@ -138,7 +138,7 @@ def _no_waiting(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(time, "sleep", lambda seconds: None)
 
 
-def test_a_fault_is_repaired_and_told_once(machine: Machine, monitor: Callable[..., int], log: Recorder) -> None:
+def test_a_fault_is_repaired_and_reported_once(machine: Machine, monitor: Callable[..., int], log: Recorder) -> None:
     assert monitor() == ocf.OCF_SUCCESS
     machine.steps.clear()
     machine.faults, machine.lesser = list(FAULT), list(LESSER)
@@ -150,7 +150,7 @@ def test_a_fault_is_repaired_and_told_once(machine: Machine, monitor: Callable[.
     assert len(log.lines) == 1
 
 
-def test_what_the_command_misses_is_applied_before_the_link_is_configured(
+def test_missing_rules_are_applied_before_the_link_is_configured(
     machine: Machine, monitor: Callable[..., int], log: Recorder
 ) -> None:
     machine.missing = [RULE]
@@ -173,7 +173,7 @@ def test_a_monitor_that_finds_all_as_it_was_takes_no_lock(
     assert monitor() == ocf.OCF_SUCCESS
 
 
-def test_without_a_command_only_the_host_is_judged(machine: Machine, monitor: Callable[..., int]) -> None:
+def test_without_a_command_only_the_kernel_state_is_checked(machine: Machine, monitor: Callable[..., int]) -> None:
     machine.missing, machine.faults = [RULE], list(FAULT)
     assert monitor(data_path=None) == ocf.OCF_SUCCESS
     assert machine.steps == ["prepare", "configure"]
@@ -195,7 +195,7 @@ def test_without_repair_a_fault_is_a_failure(machine: Machine, monitor: Callable
 
 
 @pytest.mark.parametrize("part", ["host", "path"])
-def test_what_cannot_be_repaired_is_a_failure(
+def test_a_fault_that_cannot_be_repaired_is_a_failure(
     machine: Machine, monitor: Callable[..., int], log: Recorder, part: str
 ) -> None:
     machine.faults, machine.missing = list(FAULT), [RULE]
@@ -219,7 +219,7 @@ def test_a_repair_that_takes_a_moment_is_waited_for_and_no_longer(
 
 
 @pytest.mark.parametrize(("works", "why"), [(True, "the kernel refuses"), (False, "apply ended with 4")])
-def test_a_repair_that_fails_tells_its_first_error_at_once(
+def test_a_failed_repair_reports_its_first_error_at_once(
     machine: Machine, monitor: Callable[..., int], monkeypatch: pytest.MonkeyPatch, works: bool, why: str
 ) -> None:
     machine.faults, machine.command_works = list(FAULT), works
@@ -230,13 +230,13 @@ def test_a_repair_that_fails_tells_its_first_error_at_once(
 
 
 @pytest.mark.usefixtures("machine")
-def test_rules_that_cannot_be_read_are_told(monitor: Callable[..., int], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unreadable_rules_are_reported(monitor: Callable[..., int], monkeypatch: pytest.MonkeyPatch) -> None:
     assert monitor() == ocf.OCF_SUCCESS
     monkeypatch.setattr(data_path, "fingerprint", Mock(side_effect=PathError("Cannot allocate memory")))
     assert monitor() == ocf.OCF_DEGRADED
 
 
-def test_a_kernel_that_does_not_answer_the_second_look_is_named(
+def test_a_kernel_that_does_not_answer_the_second_check_is_named(
     machine: Machine, monitor: Callable[..., int], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(netconfig, "read_view", Mock(side_effect=[machine, netconfig.HostError("no buffer space")]))
@@ -244,7 +244,7 @@ def test_a_kernel_that_does_not_answer_the_second_look_is_named(
         monitor()
 
 
-def test_a_command_that_does_not_work_is_told_and_fails_nothing(
+def test_a_broken_command_is_reported_and_fails_nothing(
     machine: Machine, monitor: Callable[..., int], capsys: pytest.CaptureFixture[str], log: Recorder
 ) -> None:
     machine.command_works = False
@@ -281,7 +281,7 @@ def test_a_stop_that_is_under_way_is_given_way_to(machine: Machine, monitor: Cal
     assert "configure" not in machine.steps
 
 
-def test_repairs_that_do_not_last_are_told_at_each_monitor(
+def test_repairs_that_do_not_last_are_reported_at_each_monitor(
     machine: Machine, monitor: Callable[..., int], capsys: pytest.CaptureFixture[str], log: Recorder
 ) -> None:
     codes = []
@@ -306,7 +306,7 @@ def test_a_probe_as_an_operators_cleanup_has_it_run_ends_the_complaint(
 
 
 @pytest.mark.parametrize("faults", [[], FAULT])
-def test_what_the_slow_check_found_and_a_full_table_are_told_with_a_repair_and_without(
+def test_drift_and_a_full_table_are_reported_with_and_without_a_repair(
     machine: Machine,
     monitor: Callable[..., int],
     capsys: pytest.CaptureFixture[str],
@@ -343,7 +343,7 @@ def test_the_other_host_is_kept_fit_to_serve(machine: Machine, reserve: Callable
     assert log.last()["repaired"] == RULE
 
 
-def test_the_other_host_tells_what_it_may_not_or_cannot_repair(
+def test_the_standby_reports_what_it_may_not_or_cannot_repair(
     machine: Machine, reserve: Callable[..., int], capsys: pytest.CaptureFixture[str], log: Recorder
 ) -> None:
     machine.missing, machine.mends_path = [RULE], False
@@ -355,7 +355,7 @@ def test_the_other_host_tells_what_it_may_not_or_cannot_repair(
 
 
 @pytest.mark.parametrize(("codes", "why"), [((1, 4, 1), "apply ended with 4"), ((1, 0, 4), "check ended with 4")])
-def test_the_other_host_tells_which_part_of_its_repair_failed(
+def test_the_standby_reports_which_part_of_its_repair_failed(
     reserve: Callable[..., int],
     capsys: pytest.CaptureFixture[str],
     monkeypatch: pytest.MonkeyPatch,
@@ -369,7 +369,7 @@ def test_the_other_host_tells_which_part_of_its_repair_failed(
     assert why in capsys.readouterr().err
 
 
-def test_the_other_host_tells_of_repairs_that_do_not_last(machine: Machine, reserve: Callable[..., int]) -> None:
+def test_the_standby_reports_repairs_that_do_not_last(machine: Machine, reserve: Callable[..., int]) -> None:
     codes = []
     for _unused in range(data_path.REPEATED_REPAIR_COUNT):
         machine.missing = [RULE]
@@ -377,7 +377,7 @@ def test_the_other_host_tells_of_repairs_that_do_not_last(machine: Machine, rese
     assert codes == [0, 0, ocf.OCF_DEGRADED]
 
 
-def test_a_command_that_fails_and_mends_it_all_the_same_is_only_logged(
+def test_a_command_that_fails_but_still_repairs_is_only_logged(
     reserve: Callable[..., int], monkeypatch: pytest.MonkeyPatch, log: Recorder
 ) -> None:
     steps = (("check", 1, RULE), ("apply", 4, ""), ("check", 0, ""))
@@ -424,7 +424,7 @@ def test_repairs_count_as_repeated_within_a_quarter_of_an_hour(ages: list[int], 
     assert CheckState("", [2000 - age for age in ages]).repeated(2000.0) == count
 
 
-def test_what_is_remembered_is_found_again(tmp_path: Path) -> None:
+def test_the_stored_state_is_read_back(tmp_path: Path) -> None:
     path = DataPath(None, "eni-1")
     assert (path.load_state().good, path.load_state().repairs) == ("", [])
     now = int(time.monotonic())
@@ -521,7 +521,7 @@ def kernel(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> dict[str, Any]:
     return state
 
 
-def test_the_fingerprint_changes_with_what_the_command_judges(kernel: dict[str, Any]) -> None:
+def test_the_fingerprint_changes_with_the_state_that_the_command_checks(kernel: dict[str, Any]) -> None:
     prints = [data_path.fingerprint()]
     kernel["generation"] = 8
     prints.append(data_path.fingerprint())
@@ -537,7 +537,7 @@ def test_the_fingerprint_changes_with_what_the_command_judges(kernel: dict[str, 
     assert data_path.fingerprint() == prints[-1]
 
 
-def test_a_kernel_that_does_not_tell_is_no_evidence(kernel: dict[str, Any], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unreadable_kernel_is_no_evidence(kernel: dict[str, Any], monkeypatch: pytest.MonkeyPatch) -> None:
     def broken() -> int:
         raise OSError(12, "Cannot allocate memory")
 
@@ -569,9 +569,7 @@ def test_a_kernel_that_does_not_tell_is_no_evidence(kernel: dict[str, Any], monk
     ],
     ids=["eni", "watch"],
 )
-def test_what_names_the_resource_on_the_host_needs_a_restart_and_all_else_does_not(
-    agent: ocf.Agent, kept: set[str]
-) -> None:
+def test_only_parameters_that_identify_the_resource_need_a_restart(agent: ocf.Agent, kept: set[str]) -> None:
     assert {parameter.name for parameter in agent.parameters if not parameter.reloadable} == kept
     assert "reload-agent" in agent.actions
     text = agent.meta_data()

@@ -98,7 +98,7 @@ def test_after_a_start_that_failed_this_host_has_not_served(kernel: Kernel, sett
 
 
 @pytest.mark.parametrize("left", ["link", "address"])
-def test_what_is_left_fails_the_stop(kernel: Kernel, settings: Any, log: Recorder, left: str) -> None:
+def test_leftover_state_fails_the_stop(kernel: Kernel, settings: Any, log: Recorder, left: str) -> None:
     kernel.ignores = left
     with pytest.raises(ocf.Failure, match="or its link is still up") as caught:
         stop.stop(call(settings, log), after=lambda has_served: pytest.fail("AWS is told nothing"))
@@ -106,7 +106,7 @@ def test_what_is_left_fails_the_stop(kernel: Kernel, settings: Any, log: Recorde
 
 
 @pytest.mark.parametrize("reads", [0, 1], ids=["before", "afterwards"])
-def test_a_kernel_that_does_not_tell_fails_the_stop(kernel: Kernel, settings: Any, log: Recorder, reads: int) -> None:
+def test_an_unreadable_kernel_fails_the_stop(kernel: Kernel, settings: Any, log: Recorder, reads: int) -> None:
     kernel.reads = reads
     with pytest.raises(ocf.Failure, match="Cannot allocate memory"):
         stop.stop_locally(call(settings, log))

@@ -30,7 +30,7 @@ def test_each_start_counts_until_one_serves() -> None:
 
 
 @pytest.mark.parametrize("text", ["", "2", "two 5\n", "3 -1\n", "3 99999999999\n", "\xff"])
-def test_what_is_no_memory_counts_for_nothing(file: Path, text: str) -> None:
+def test_an_invalid_record_counts_as_none(file: Path, text: str) -> None:
     file.write_bytes(text.encode("latin-1"))
     assert failed_starts.record_stop(ENI) == 0
     assert failed_starts.record_start(ENI) == 0

@@ -25,7 +25,7 @@ def lately(*readings: dict[int, dict[str, int]], every: float = throttling.INTER
     return state.recent_limits(now) if state else []
 
 
-def test_what_lasts_is_told_and_a_burst_is_not() -> None:
+def test_lasting_throttling_is_reported_and_a_burst_is_not() -> None:
     assert lately(*({2: link(n * 10**6, bw_in=n * 2000)} for n in range(5))) == ["bw_in"]
     assert lately(*({2: link(n * 10**6, bw_in=min(n, 2) * 9000)} for n in range(9))) == []
 
@@ -50,7 +50,7 @@ def test_it_is_over_ten_minutes_later() -> None:
     assert lately(*readings) == []
 
 
-def test_after_a_pause_of_the_watcher_it_is_judged_by_the_minute() -> None:
+def test_after_a_pause_of_the_watcher_the_rate_is_evaluated_per_minute() -> None:
     assert lately(*({2: link(0, pps=n * 200)} for n in range(4)), every=200) == ["pps"]
     assert lately(*({2: link(0, pps=n * 200)} for n in range(4)), every=300) == []
     assert lately(*({2: link(0, pps=n * 199)} for n in range(4)), every=200) == []
@@ -78,12 +78,12 @@ def test_the_first_reading_has_all_since_the_boot_of_the_limits_that_the_driver_
     assert (state.totals, state.recent_limits(0.0)) == ({"pps": 8, "bw_in": 2}, [])
 
 
-def test_a_warning_ends_though_nobody_reads_any_more() -> None:
+def test_a_warning_expires_without_further_readings() -> None:
     state = throttling.State(180.0, {}, {}, {"pps": [60.0, 120.0, 180.0]})
     assert [state.recent_limits(now) for now in (180.0, 659.0, 661.0)] == [["pps"], ["pps"], []]
 
 
-def test_what_was_reached_long_ago_is_not_kept() -> None:
+def test_a_limit_reached_long_ago_is_dropped() -> None:
     assert throttling.advance(throttling.State(60.0, {}, {}, {"pps": [60.0]}), {}, 661.0).reached == {}
 
 

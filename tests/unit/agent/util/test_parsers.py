@@ -67,7 +67,7 @@ def test_a_switch_is_written_in_any_of_pacemakers_ways(words: tuple[str, str]) -
         (parsers.word, "b\u00e4rred"),
     ],
 )
-def test_what_is_nearly_right_is_refused(parse: Callable[[str], object], text: str) -> None:
+def test_nearly_valid_input_is_refused(parse: Callable[[str], object], text: str) -> None:
     with pytest.raises(ValueError, match=r"^not "):
         parse(text)
 

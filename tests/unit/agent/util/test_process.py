@@ -7,7 +7,7 @@ from __future__ import annotations
 from evernat.util import process
 
 
-def test_a_program_that_fails_is_told_with_what_it_said() -> None:
+def test_a_failed_program_is_reported_with_its_output() -> None:
     def why(script: str) -> str:
         return process.failure_reason(process.run(["sh"], 60, given=script))
 

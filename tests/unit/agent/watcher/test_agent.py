@@ -144,7 +144,7 @@ def test_an_interface_that_is_taken_is_left_to_the_other_host() -> None:
     assert verdicts_of([here, *[silent] * 3], stopped=True) == [0, 0]
 
 
-def test_a_service_does_not_go_home_to_a_host_that_ec2_would_refuse() -> None:
+def test_there_is_no_failback_to_a_node_that_ec2_would_refuse() -> None:
     """A planned move that fails has Pacemaker stop both hosts."""
     ready: list[bool] = []
     failback = type("Home", (), {"tick": lambda self, here, served, is_ready: ready.append(is_ready)})()
@@ -180,7 +180,7 @@ def test_a_service_that_seemed_given_up_and_answers_again_is_given_more_time() -
     assert verdicts_of([serves, *[silent] * 3, serves, *[silent] * 12, serves]) == [1, 0, 1, 0, 1]
 
 
-def test_a_host_that_is_back_during_a_takeover_bars_nobody_until_that_is_decided() -> None:
+def test_a_node_that_returns_during_a_failover_bars_no_node_until_that_is_decided() -> None:
     serves, silent, taken = (False, True, True), (False, False, False), (True, True, True)
     starts = iter([*[True] * 5, False])
     script = [serves, *[silent] * 12, *[serves] * 6]
@@ -199,7 +199,7 @@ def test_a_host_that_returns_without_the_interface_has_lost_it() -> None:
     assert verdicts_of([(False, True, True), *[(False, False, False)] * 5, (False, False, True)]) == [1, 0]
 
 
-def test_who_serves_is_not_forgotten_for_one_probe_that_was_lost() -> None:
+def test_one_lost_probe_does_not_clear_the_active_node() -> None:
     told: list[bool] = []
     replica = type("Told", (), {"tick": lambda self, here, answers: told.append(answers)})()
     rounds = [(True, False), (False, False), (False, True), (False, False), (False, True), *[(False, False)] * 3]
@@ -329,7 +329,7 @@ def attrd(monkeypatch: pytest.MonkeyPatch) -> Attrd:
 PROBE = {"OCF_RESKEY_CRM_meta_interval": "0"}
 
 
-def test_a_probe_tells_of_a_daemon_that_is_not_there_or_hangs(
+def test_a_probe_reports_a_missing_or_hung_daemon(
     call: Callable[..., ocf.Call], daemon: Any, attrd: Attrd, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(watcher_daemon, "spawn", lambda call, path: pytest.fail("a probe changes nothing"))
@@ -395,7 +395,7 @@ def test_a_daemon_that_hangs_before_its_first_heartbeat_is_replaced_with_the_sam
     assert (given.action, given.environ, path) == ("monitor", monitor.environ, agent._heartbeat_file(monitor))
 
 
-def test_who_has_days_of_time_does_not_wait_for_a_process_that_sigkill_does_not_end(
+def test_a_long_timeout_does_not_extend_the_wait_for_an_unkillable_process(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(agent, "lock_holder", lambda path: 4711)
@@ -475,7 +475,7 @@ def test_a_monitor_with_no_attribute_to_write_does_not_wait(
     assert (attrd.asked, agent.time.sleep.called) == ([], False)
 
 
-def test_what_the_cib_says_of_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_nodes_attributes_in_the_cib(monkeypatch: pytest.MonkeyPatch) -> None:
     answer = """<transient_attributes id="1">
       <nvpair id="status-1-barred-nat-b" name="barred-nat-b" value="1"/>
       <nvpair id="status-1-.feature-set" name="#feature-set" value="3.20.0"/>
@@ -779,7 +779,7 @@ def test_a_stop_asks_again_until_the_attribute_is_deleted(
     assert log.lines == []
 
 
-def test_a_data_path_that_was_repaired_too_often_is_told_though_it_is_whole(
+def test_a_data_path_that_was_repaired_too_often_is_reported_although_it_is_intact(
     call: Callable[..., ocf.Call], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(agent, "_is_here", lambda settings: False)

@@ -124,7 +124,7 @@ def test_a_write_of_unknown_fate_is_made_good_though_the_verdict_went_back(
     assert attribute.written == 0
 
 
-def test_the_heartbeat_tells_no_value_while_one_is_being_written(updates: Updates, log: Recorder) -> None:
+def test_the_heartbeat_has_no_value_while_one_is_being_written(updates: Updates, log: Recorder) -> None:
     """The monitor would take what Pacemaker has just heard for a loss, and write the old value over it."""
     attribute, _unused = attribute_of(log)
     attribute.set(Verdict(1, "so"))

@@ -114,7 +114,7 @@ def test_the_heartbeat_has_the_attributes_and_the_reason(begin: Begin, tmp_path:
 
 
 @pytest.mark.parametrize("why", [PARTITIONED, "peer-active"])
-def test_a_new_daemon_knows_that_the_other_host_was_not_heard(begin: Begin, why: str) -> None:
+def test_a_new_daemon_remembers_that_the_peer_was_silent(begin: Begin, why: str) -> None:
     before = begin()
     before.attribute.code = why
     before.beat(1, None, None)
@@ -149,7 +149,7 @@ def test_a_replica_is_followed_from_the_beginning(begin: Begin) -> None:
     Follower.start.assert_called_once_with()
 
 
-def test_only_watchers_that_share_a_link_choose_who_looks_after_the_fast_path(
+def test_only_watchers_that_share_a_link_elect_a_manager_of_the_fast_path(
     begin: Begin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(fast_path, "Election", Mock())
@@ -157,7 +157,7 @@ def test_only_watchers_that_share_a_link_choose_who_looks_after_the_fast_path(
     assert begin(**OF_ZONES, data_path="/bin/true").fast_path._is_chosen is fast_path.Election().is_mine
 
 
-def test_a_watcher_that_is_told_to_end_ends_though_it_beats_once_more(begin: Begin) -> None:
+def test_a_watcher_that_must_stop_does_so_although_it_beats_once_more(begin: Begin) -> None:
     watcher = begin()
     watcher.stopping = True
     watcher.beat(1, None, None)
@@ -241,7 +241,7 @@ def test_the_parts_act_for_their_own_service(begin: Begin, monkeypatch: pytest.M
     assert watcher.check._interface_id == watcher.forwarding._service_id == OF_ZONES["elastic_ip"]
 
 
-def test_the_slow_check_looks_here_rehearses_elsewhere_and_can_be_hurried(
+def test_the_drift_check_scans_when_active_dry_runs_otherwise_and_can_be_expedited(
     begin: Begin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     ec2 = Mock()

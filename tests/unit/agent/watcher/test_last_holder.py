@@ -48,7 +48,7 @@ def test_the_host_that_takes_a_service_is_written_down(log: Recorder) -> None:
     assert [written.after(10, here=False), written.after(10, here=True, answers=True)] == [0, 1]
 
 
-def test_a_host_that_stood_still_does_not_say_that_it_took_the_service(log: Recorder) -> None:
+def test_a_node_that_paused_does_not_record_itself_as_the_holder(log: Recorder) -> None:
     """Nor does a watcher that has just been started there."""
     written = Written(log)
     assert written.after(60, here=True) == 0
@@ -88,7 +88,7 @@ def test_a_planned_move_that_fails_leaves_the_old_host_written_down(log: Recorde
     assert [written.after(1, here=True), written.after(60, here=True)] == [1, 0]
 
 
-def test_a_name_that_pacemaker_does_not_take_is_written_again_and_told_once(log: Recorder) -> None:
+def test_a_rejected_name_is_written_again_and_logged_once(log: Recorder) -> None:
     written = Written(log)
     written.problems = ["no DC"] * 3
     written.after(1, here=False)
@@ -112,7 +112,7 @@ def test_a_host_that_has_lost_the_service_does_not_write_its_name_late(log: Reco
     assert [written.after(0.5, here=True), written.after(60, here=False)] == [1, 0]
 
 
-def test_a_write_that_pacemaker_refuses_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_write_that_pacemaker_refuses_reports_the_reason(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(commands, "begin", lambda argv: argv)
     monkeypatch.setattr(commands, "end", lambda argv, deadline: (102, "not connected\n"))
     assert write_holder("holder", "nat-a", False) == "crm_attribute exited with code 102: not connected"

@@ -44,7 +44,7 @@ def test_rounds_keep_their_beat_and_none_is_made_up_for(monkeypatch: pytest.Monk
 
 
 @pytest.mark.parametrize(("here", "answers"), [(True, False), (False, True)])
-def test_each_part_is_told_what_a_round_saw(here: bool, answers: bool) -> None:
+def test_each_component_gets_the_observations_of_a_round(here: bool, answers: bool) -> None:
     parts = {name: Mock() for name in ("holder", "dual_active", "replica", "path", "hold_off", *LOOKS)}
     loop = watcher(**parts)
     loop.probes.configure_mock(**{"is_here.return_value": here, "ask.return_value": (answers, True)})
@@ -65,9 +65,7 @@ def test_a_node_with_a_path_failure_requests_no_failback(has_path: bool) -> None
 @pytest.mark.parametrize(
     ("written", "has_trouble", "is_ready"), [(1, False, True), (0, False, False), (1, True, False)]
 )
-def test_a_service_goes_home_only_to_a_host_that_could_serve_it(
-    written: int, has_trouble: bool, is_ready: bool
-) -> None:
+def test_failback_goes_only_to_a_node_that_could_take_over(written: int, has_trouble: bool, is_ready: bool) -> None:
     check = Mock(**{"has_trouble.return_value": has_trouble})
     loop = watcher(failback=Mock(), replica=Mock(**{"attribute.written": written}), check=check)
     loop.probes.configure_mock(**{"is_here.return_value": False, "ask.return_value": (True, True)})
@@ -114,7 +112,7 @@ def test_a_part_may_bar_a_host_from_what_is_silent(part: str, says: bool, value:
     assert loop.attribute.set.call_args.args[0].value == value
 
 
-def test_who_has_taken_over_and_lost_it_is_barred_though_its_start_still_runs() -> None:
+def test_a_node_that_took_over_and_lost_the_address_is_barred_during_its_start() -> None:
     loop = watcher(claims=Mock(**{"tick.side_effect": [False] * 3 + [True]}), check=Mock(finds=lambda kind: False))
     loop.is_starting = lambda: True
     loop.probes.is_here.side_effect = [False] * 3 + [True]
@@ -138,7 +136,7 @@ def test_a_way_that_lost_probes_is_trusted_again_after_a_minute(monkeypatch: pyt
     assert values == [FREE, BARRED, BARRED, FREE]
 
 
-def test_a_host_without_a_slow_check_is_a_home_once_it_has_heard_who_serves() -> None:
+def test_a_node_without_a_drift_check_allows_failback_once_it_knows_the_active_node() -> None:
     loop = watcher(failback=Mock())
     loop.probes.configure_mock(**{"is_here.return_value": False, "ask.side_effect": [(False, True), (True, True)]})
     loop.round(0.0)
@@ -146,7 +144,7 @@ def test_a_host_without_a_slow_check_is_a_home_once_it_has_heard_who_serves() ->
     assert [each.args for each in loop.failback.tick.call_args_list] == [(False, False, True), (False, True, True)]
 
 
-def test_nobody_is_told_anything_where_the_kernel_did_not_tell() -> None:
+def test_no_component_is_updated_if_the_kernel_state_is_unreadable() -> None:
     loop = watcher(claims=Mock(), holder=Mock())
     loop.probes.is_here.return_value = None
     loop.round(0.0)

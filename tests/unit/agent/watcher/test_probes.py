@@ -77,7 +77,7 @@ def test_a_host_does_not_probe_itself(probes: Probes) -> None:
         (set(), {"10.0.1.100", "10.0.1.11"}, (False, False)),
     ],
 )
-def test_what_the_probes_see(
+def test_the_results_of_the_probes(
     probes: Probes, answering: set[str], unreachable: set[str], seen: tuple[bool, bool]
 ) -> None:
     FakeEcho.answering, FakeEcho.unreachable = answering, unreachable
@@ -97,7 +97,7 @@ def test_one_of_several_other_hosts_is_enough(probes: Probes) -> None:
     assert probes.ask(time.monotonic()) == (False, True)
 
 
-def test_a_host_without_a_primary_link_hears_nobody(probes: Probes, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_node_without_a_primary_link_gets_no_replies(probes: Probes, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(netconfig, "read_primary", lambda mac: None)
     assert probes.ask(time.monotonic()) == (False, False)
 

@@ -17,7 +17,7 @@ def test_a_host_that_has_them_is_not_changed() -> None:
     assert action(ActionModule, [said("sudo: a lecture\n")], **OPTIONS).run() == {"changed": False, "files": []}
 
 
-def test_what_a_host_lacks_is_sent_as_a_secret_and_then_installed() -> None:
+def test_a_missing_library_is_sent_without_logging_and_then_installed() -> None:
     sending = action(ActionModule, [said("library.json\n"), {}, said("/bin/evernat\n/bin/eni\n")], **OPTIONS)
     result = sending.run(task_vars={"a": 1})
     assert result == {"changed": True, "files": ["/lib/library.json", "/bin/evernat", "/bin/eni"]}
@@ -27,7 +27,7 @@ def test_what_a_host_lacks_is_sent_as_a_secret_and_then_installed() -> None:
     assert sending.host.call_args_list[1].args[1] == {"files": [{"path": "/lib/library.json", "secret": "{}"}]}
 
 
-def test_check_mode_only_looks() -> None:
+def test_check_mode_only_reads() -> None:
     looking = action(ActionModule, [said("library.json\n")], True, **OPTIONS)
     assert looking.run()["changed"]
     looking.host.assert_called_once_with("python3 -I -c install /lib look")

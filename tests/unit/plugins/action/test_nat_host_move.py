@@ -28,7 +28,7 @@ def report(moves: int, refused: str = "") -> str:
         (said(report(1, "nat-b is not ready"), rc=2), False, True),
     ],
 )
-def test_the_exit_code_tells_whether_it_has_failed(answer: dict[str, Any], changed: bool, failed: bool) -> None:
+def test_the_exit_code_determines_the_failure(answer: dict[str, Any], changed: bool, failed: bool) -> None:
     result = action(ActionModule, [answer], command=["evernat", "move"]).run()
     assert result == {"changed": changed, "failed": failed, "msg": "It is told.", "_ansible_verbose_always": True}
 

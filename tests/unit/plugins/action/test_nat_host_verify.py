@@ -44,7 +44,7 @@ def test_a_pair_with_a_host_outside_of_the_inventory_has_no_summary() -> None:
     assert (result["changed"], result.get("summary")) == (False, None)
 
 
-def test_a_sound_host_tells_what_is_fine_and_what_it_has_said() -> None:
+def test_a_healthy_node_returns_its_passed_checks_and_its_status() -> None:
     status = '{"holder": "nat-a", "hosts": [{}, {}]}'
     result = verified({"answers": {"status": said(status)}})
     assert (result["fine"], result["stdout"]) == (["nat-a: is active."], status)
@@ -61,7 +61,7 @@ def test_the_module_gets_the_hosts_variables() -> None:
     assert verifying.host.call_args.kwargs["task_vars"] == VARIABLES
 
 
-def test_what_was_not_verified_is_a_warning() -> None:
+def test_an_unverified_check_is_a_warning() -> None:
     result = verified({"answers": {"clients": said(rc=3, stderr="it is a standby")}})
     assert (result["changed"], result.get("failed")) == (False, None)
     assert result["warnings"] == ["nat-a: whether this node forwards client traffic was NOT verified: it is a standby"]

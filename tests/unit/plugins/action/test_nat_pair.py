@@ -34,7 +34,7 @@ ADMINS = ["10.8.0.0/16"]
         ("localhost", "--limit localhost leaves them out: add them, as in --limit 'localhost,nat-*'."),
     ],
 )
-def test_advice_on_limit_is_for_who_gave_one(limit: str | None, advice: str) -> None:
+def test_advice_on_limit_appears_only_with_a_limit(limit: str | None, advice: str) -> None:
     given = {"ansible_limit": limit} if limit else {}
     said = unconfigured_message(PAIR, {"inventory_hostname": "localhost", **given})
     assert said.startswith(f"No route was changed, because this run configured none of the nodes of nat. {advice}")

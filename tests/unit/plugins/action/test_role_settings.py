@@ -87,7 +87,7 @@ def test_mistakes_in_the_settings_of_all_roles_are_named() -> None:
         ({**PAIR, "provision_tags": trust_as_template("{{ nowhere }}")}, "provision_tags cannot be read: "),
     ],
 )
-def test_what_is_missing_is_named(given: dict[str, Any], said: str) -> None:
+def test_missing_variables_are_named(given: dict[str, Any], said: str) -> None:
     assert judged(given).problems[0].startswith(said)
 
 
@@ -110,12 +110,12 @@ def test_ordinary_input_just_works(given: dict[str, Any]) -> None:
     assert judged({**PAIR, **given}).problems == []
 
 
-def test_a_variable_of_ones_own_is_told_with_a_warning() -> None:
+def test_a_users_own_variable_gets_a_warning() -> None:
     (warning,) = judged({**PAIR, "router_host": "10.0.0.1"}).warnings
     assert warning == "router_host is not a variable of evernat.aws, and has no effect on the cluster."
 
 
-def test_a_token_in_clear_text_is_told_with_a_warning() -> None:
+def test_a_token_in_clear_text_gets_a_warning() -> None:
     (warning,) = judged({**PAIR, "monitoring_webhook": "http://a.example", "monitoring_webhook_token": "x"}).warnings
     assert warning.startswith("monitoring_webhook begins with http://")
 
@@ -124,11 +124,11 @@ def test_an_id_may_have_its_name_behind_it() -> None:
     assert judged({**PAIR, "provision_subnet_id": f"{SUBNET} public a"}).settings["subnet_id"] == SUBNET
 
 
-def test_a_mistyped_region_is_judged_as_the_one_that_is_meant() -> None:
+def test_a_mistyped_region_is_validated_as_the_intended_one() -> None:
     assert judged({**PAIR, "provision_region": "eu-wset-2"}).settings["region"] == "eu-west-2"
 
 
-def test_a_template_with_a_mistake_is_told_with_it_and_only_inside_its_role() -> None:
+def test_a_template_error_is_reported_and_only_inside_its_role() -> None:
     """Outside, it may be made of variables that only the role has."""
     unclear = trust_as_template("{{ nowhere }}")
     (problem,) = judged({**PAIR, "provision_subnet_id": unclear, "router_mark": unclear}).problems
@@ -181,7 +181,7 @@ def test_a_task_for_several_roles_compares_them() -> None:
     assert result["msg"].startswith("router_table is 150, and cluster_route_table is 100")
 
 
-def test_the_first_task_of_teardown_judges_the_same_values() -> None:
+def test_the_first_task_of_teardown_validates_the_same_values() -> None:
     """It is outside of the role provision, whose defaults it doesn't know."""
     given = {"inventory_hostname": "localhost", "groups": {}, "provision_name": "My NAT", "provision_timout": 5}
     problems = module().validate_role(given, "provision", tuple(HOST_CHECKS), is_inside=False).problems
@@ -236,7 +236,7 @@ def test_a_role_by_itself_has_any_routing_table() -> None:
     assert module().validate_role({**given, "router_replication": False}, "router", (), is_inside=True).problems == []
 
 
-def test_a_role_is_judged_with_the_facts_of_its_host() -> None:
+def test_a_role_is_validated_with_the_facts_of_its_host() -> None:
     known = {"eni_ip": "10.0.1.100", "eni_mac": "02:00:00:00:00:64", "client_cidrs": ["10.0.2.0/24"]}
     known.update(replication=True, sync_address="10.0.1.11", sync_peer="10.0.1.12")
     given = inside("router", {f"router_{name}": value for name, value in known.items()})
@@ -245,7 +245,7 @@ def test_a_role_is_judged_with_the_facts_of_its_host() -> None:
     assert problems == ["router_sync_address: no interface of this node has the address 10.0.1.11."]
 
 
-def test_a_routing_table_that_is_none_is_told_once() -> None:
+def test_an_invalid_routing_table_is_reported_once() -> None:
     assert len(judged({**PAIR, "router_table": "main"}).problems) == 1
 
 

@@ -34,7 +34,7 @@ def access(tmp_path: Path) -> str:
     return present_state(str(tmp_path)).access.split()[0]
 
 
-def test_what_was_put_is_found(tmp_path: Path, access: str) -> None:
+def test_installed_state_is_found_again(tmp_path: Path, access: str) -> None:
     for name, state in (
         ("new/folder", State("directory", access=f"{access} 0750")),
         ("new/file", State("file", "a\r\nö\udcff\n", f"{access} 0640")),
@@ -71,7 +71,7 @@ def test_a_link_to_a_folder_stays_and_one_to_a_file_is_replaced(tmp_path: Path, 
     assert [path.name for path in tmp_path.glob("*folder")] == ["folder"]
 
 
-def test_what_cannot_be_written_leaves_nothing_behind(tmp_path: Path) -> None:
+def test_a_failed_write_leaves_nothing_behind(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("old")
     with pytest.raises(LookupError):
         apply_state(str(tmp_path / "file"), State("file", "new", "nobody-of-that-name:root 0644"))
@@ -89,7 +89,9 @@ def test_what_cannot_be_written_leaves_nothing_behind(tmp_path: Path) -> None:
         (STOPPED, False, 1001.0, []),
     ],
 )
-def test_systemctl_is_told_what_is_missing_alone(unit: Unit, started: bool, newest: float, told: list[str]) -> None:
+def test_systemctl_is_called_only_for_the_missing_changes(
+    unit: Unit, started: bool, newest: float, told: list[str]
+) -> None:
     assert systemctl_commands(unit, started, newest) == told
 
 
@@ -220,7 +222,7 @@ def test_a_file_that_cannot_be_written_fails_the_task(item: dict[str, Any]) -> N
 
 
 @pytest.mark.parametrize(("content", "restarted"), [("old text", []), ("new text", ["a"])])
-def test_check_mode_tells_of_the_restart_for_a_file(item: dict[str, Any], content: str, restarted: list[str]) -> None:
+def test_check_mode_reports_the_restart_for_a_file(item: dict[str, Any], content: str, restarted: list[str]) -> None:
     given = {"files": [{**item, "content": content}], "services": [{"name": "a", "restart_for": [item["path"]]}]}
     module = Module(SYSTEMD, check_mode=True)
     assert module.run(host_state, **given)["services"] == restarted

@@ -40,12 +40,12 @@ def test_the_next_run_knows_whether_corosync_has_read_its_settings(said: tuple[i
         ({"status": "/evernat"}, {"/evernat": (2, '{"troubles": [{"text": "no route"}]}', "")}, "reports: no route"),
     ],
 )
-def test_a_step_that_is_not_done_fails_and_says_why(given: dict[str, Any], said: dict[str, Any], told: str) -> None:
+def test_an_unfinished_step_fails_and_reports_why(given: dict[str, Any], said: dict[str, Any], told: str) -> None:
     assert told in Module({**DIFFERS, **said}).run(nat_cluster, timeout=0, **given)["msg"]
 
 
 @pytest.mark.parametrize("given", [{"forget": ["nat-c"]}, PATCH])
-def test_check_mode_tells_of_each_change(given: dict[str, Any]) -> None:
+def test_check_mode_reports_each_change(given: dict[str, Any]) -> None:
     assert Module(DIFFERS, check_mode=True).run(nat_cluster, **given)["changed"] is True
 
 

@@ -54,7 +54,7 @@ def task(aws: Any, **given: Any) -> dict[str, Any]:
     return AwsModule(aws).run(nat_pair_info, **given)
 
 
-def test_a_pair_is_told_as_the_docs_say() -> None:
+def test_a_cluster_is_returned_as_documented() -> None:
     result = task(Aws(SHARED), name="nat")
     assert result["pairs"][0].pop("hosts")[0] == {
         "instance_id": "i-a",
@@ -82,7 +82,7 @@ def test_a_pair_is_told_as_the_docs_say() -> None:
     assert result == {"changed": False, "pairs": [pair]}
 
 
-def test_a_pair_in_two_zones_is_told_with_who_serves_what() -> None:
+def test_a_cluster_in_two_azs_is_returned_with_each_active_node() -> None:
     idle = {"NetworkInterfaceId": "eni-b", "PrivateIpAddresses": [{"PrivateIpAddress": "10.0.3.100"}]}
     (pair,) = task(Aws({**SHARED, **idle, "Attachment": {"InstanceId": "i-b"}}, SHARED))["pairs"]
     assert pair["services"] == [{**ADDRESS, "eni_id": ENI, "instance_id": "i-a", "availability_zone": "eu-west-1a"}]
@@ -94,7 +94,7 @@ def test_a_pair_in_two_zones_is_told_with_who_serves_what() -> None:
     assert (pair["addresses"][1:], pair["routes"]) == ([ADDRESS], [{**ROUTE, "eni_id": ENI}])
 
 
-def test_without_a_name_all_pairs_are_told_and_with_one_there_must_be_one() -> None:
+def test_without_a_name_all_clusters_are_returned_and_with_one_it_must_exist() -> None:
     aws = Aws(SHARED, {**OF_ANOTHER, "Attachment": None})
     told = [(pair["name"], pair["attached_since"]) for pair in task(aws)["pairs"]]
     assert told == [("another", None), ("nat", SINCE.isoformat())]
@@ -103,7 +103,7 @@ def test_without_a_name_all_pairs_are_told_and_with_one_there_must_be_one() -> N
     assert task(Aws(), name="nat")["code"] == "NoSuchPair"
 
 
-def test_a_pair_is_judged_by_its_hosts_interfaces_and_by_the_tables_of_its_own_vpc() -> None:
+def test_a_cluster_is_evaluated_by_its_nodes_enis_and_the_tables_of_its_own_vpc() -> None:
     hosts = [{**HOSTS[0], "NetworkInterfaces": [SHARED, {"NetworkInterfaceId": "eni-a", "SourceDestCheck": True}]}]
     public = table("main", {"GatewayId": "igw-1"}, Associations=[{"Main": True}])
     private = {**public, "VpcId": "vpc-2", "Routes": []}
@@ -129,7 +129,7 @@ def test_it_needs_the_rights_for_what_it_is_asked_and_no_more(given: dict[str, A
     assert result.get("objects", {}).get("region") == ("eu-west-1" if "objects" in given else None)
 
 
-def test_the_policies_of_each_profile_of_each_pair_are_told() -> None:
+def test_the_policies_of_each_profile_of_each_cluster_are_returned() -> None:
     hosts = [*HOSTS, *({**HOSTS[0], "IamInstanceProfile": each} for each in (None, {"Arn": "instance-profile/old"}))]
     with mock.patch.object(Iam, "policies", lambda iam, profile: {profile: {}}):
         pairs = task(Aws(SHARED, OF_ANOTHER, hosts=hosts), policies=True)["pairs"]

@@ -73,7 +73,7 @@ def test_the_pairs_region_comes_before_the_tasks() -> None:
     assert made.connect("eu-west-1")["ec2"]._client(1.0).meta.region_name == "eu-west-1"
 
 
-def test_without_a_region_the_credentials_are_judged_all_the_same() -> None:
+def test_the_credentials_are_checked_even_without_a_region() -> None:
     made = action({}, KEYS)
     made.options({})
     assert made.connect()["sts"]._client(1.0).meta.region_name == "us-east-1"
@@ -117,7 +117,7 @@ def test_only_a_mac_without_a_proxy_of_the_users_gets_the_systems(
 
 
 @pytest.mark.parametrize(("problem", "told"), [("No credentials", "No credentials"), ("", "the call failed")])
-def test_a_failure_is_told_as_it_is_unless_aws_answers_nothing(
+def test_a_failure_is_reported_unchanged_unless_aws_is_unreachable(
     monkeypatch: pytest.MonkeyPatch, problem: str, told: str
 ) -> None:
     monkeypatch.setattr(_aws_action._credentials, "problem", lambda apis: problem)
@@ -135,7 +135,7 @@ def test_a_question_that_boto3_cannot_ask_is_a_refusal() -> None:
         made.request("", lambda apis: apis["ec2"].request("describe_subnets"))
 
 
-def test_a_failure_before_aws_is_reached_is_told_as_it_is() -> None:
+def test_a_failure_before_aws_is_reached_is_reported_unchanged() -> None:
     assert action({}, KEYS).explain(Refused("no boto3")) == "no boto3"
 
 

@@ -55,7 +55,7 @@ def test_only_the_opt_out_of_path_failover_changes_the_watcher() -> None:
     assert plan(settings(path_failover=False), "nat-a")["kept"][0]["watcher_parameters"]["path_failover"] == "false"
 
 
-def test_a_setting_without_a_use_is_not_told() -> None:
+def test_an_unused_setting_is_not_passed_on() -> None:
     of_watcher = plan(settings(path_targets=[]), "nat-a")["kept"][0]["watcher_parameters"]
     assert (of_watcher["path_targets"], of_watcher["path_holddown"]) == ("", "")
 
@@ -75,7 +75,7 @@ def test_each_service_is_a_matter_of_two_hosts() -> None:
     ]
 
 
-def test_all_other_hosts_are_strangers_to_a_service() -> None:
+def test_an_egress_ip_is_banned_from_all_other_nodes() -> None:
     given = settings(in_a_ring)
     given["nodes"].append({"name": "nat-d", "address": "10.0.1.13"})
     assert plan(given, "nat-a")["kept"][0]["strangers"] == ["nat-c", "nat-d"]
@@ -86,7 +86,7 @@ def test_a_service_returns_to_its_home_only() -> None:
     assert {host: own["home_after"] for host, own in first["watcher_by_host"].items()} == {"nat-a": "300", "nat-b": "0"}
 
 
-def test_the_agents_are_told_a_services_home_hosts_and_links() -> None:
+def test_the_agents_get_an_egress_ips_preferred_node_nodes_and_links() -> None:
     given = settings(in_a_ring)
     first, second = given["services"][:2]
     first["home"], second["home"] = "nat-b", ""
@@ -112,7 +112,7 @@ def test_a_second_link_is_the_users_or_leads_by_a_third_host() -> None:
     assert told("", "", "") == ["169.254.70.1", "169.254.70.2", "169.254.70.3"]
 
 
-def test_hosts_that_stand_in_for_each_other_are_not_upgraded_together() -> None:
+def test_nodes_that_are_each_others_standby_are_not_upgraded_together() -> None:
     assert {host: each["turn"] for host, each in order("ab").items()} == {"a": "holders", "b": "standbys"}
     for hosts in ("abc", "abcd", "abcde"):
         found = order(hosts)

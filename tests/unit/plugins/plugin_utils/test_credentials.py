@@ -48,7 +48,7 @@ class Service:
         ),
     ],
 )
-def test_all_that_is_missing_is_said_at_once(
+def test_all_missing_prerequisites_are_reported_at_once(
     caller: Exception | None, zones: Exception | None, parts: list[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("AWS_PROFILE", "ops")

@@ -61,7 +61,7 @@ def test_a_denied_dry_run_names_the_calls_of_elastic_ip_failover() -> None:
     assert verdict.findings == ["is not permitted or not able to move the Elastic IP and its routes: denied"]
 
 
-def test_a_sound_host_has_no_findings() -> None:
+def test_a_healthy_node_has_no_findings() -> None:
     assert judged() == Verdict(
         passed=[
             "is active.",
@@ -126,11 +126,11 @@ def test_each_trouble_is_a_finding(answers: dict[str, Any], findings: list[str])
     assert judged(**answers).findings == findings
 
 
-def test_a_standby_says_so_and_nothing_of_what_it_was_not_asked() -> None:
+def test_a_standby_reports_its_role_and_no_check_that_it_did_not_run() -> None:
     assert evaluate({"host": "nat-b"}, {"status": status()}, []).passed == ["is the standby for nat-a."]
 
 
-def test_what_was_not_verified_is_told() -> None:
+def test_unverified_checks_are_reported() -> None:
     """An earlier release does not know `evernat trace`."""
     answers = {"status": status(), "clients": answer(rc=3, stderr="usage: evernat\n...")}
     verdict = evaluate({"host": "nat-a", "egress": {}}, answers, [])
@@ -143,7 +143,7 @@ def test_what_was_not_verified_is_told() -> None:
 
 
 @pytest.mark.parametrize(("holder", "part"), [("nat-a", "the clients of nat-a and nat-b"), ("nat-b", "no clients")])
-def test_in_two_zones_it_says_whose_clients_it_serves(holder: str, part: str) -> None:
+def test_in_two_azs_a_node_reports_whose_clients_it_serves(holder: str, part: str) -> None:
     services = [{"name": name, "holder": holder} for name in ("nat-a", "nat-b")]
     verdict = judged(status=status(services=services, holder=None))
     assert verdict.passed[0] == f"is active for {part}, and can take over the others."
@@ -191,28 +191,28 @@ def test_a_client_that_was_blocked_is_tried_again() -> None:
 
 
 @pytest.mark.parametrize(("more", "waits"), [({"passes": True}, 3), ({"passes": False}, 0), ({}, 3)])
-def test_what_passes_by_itself_is_given_the_time_to(more: dict[str, bool], waits: int) -> None:
+def test_a_transient_problem_gets_time_to_clear(more: dict[str, bool], waits: int) -> None:
     said = json.dumps({"troubles": [trouble("unready", "nat-b", **more), trouble("unready", "nat-a", passes=True)]})
     answers, pauses = ask(status=shell(f"echo '{said}'"))
     assert json.loads(answers["status"]["stdout"])["troubles"]
     assert pauses == [1.0] * waits
 
 
-def test_a_finding_that_a_rehearsal_forgets_is_none(tmp_path: Any) -> None:
+def test_a_finding_that_the_dry_run_clears_is_dropped(tmp_path: Any) -> None:
     said = json.dumps({"troubles": [trouble("drift", "nat-a", passes=False)]})
     line = f"if [ -e {tmp_path}/forgotten ]; then echo '{{}}'; else echo '{said}'; fi"
     answers, _pauses = ask(commands={"watch": shell(f"sleep 0.5; touch {tmp_path}/forgotten")}, status=shell(line))
     assert answers["status"]["stdout"] == "{}"
 
 
-def test_only_who_serves_asks_the_internet() -> None:
+def test_only_the_active_node_checks_the_egress_ip() -> None:
     egress = {"url": "http://127.0.0.1:1", "source": "127.0.0.1", "address": ""}
     answers, _pauses = ask(status=shell("""echo '{"holder": "nat-a"}'"""), egress=egress)
     assert answers["egress"]["stderr"].startswith("no answer from http://127.0.0.1:1 to 127.0.0.1: ")
     assert "egress" not in ask(status=shell("""echo '{"holder": "nat-b"}'"""), egress=egress)[0]
 
 
-def test_a_sound_host_without_a_url_to_ask_answers_at_once() -> None:
+def test_a_healthy_node_without_an_egress_url_answers_at_once() -> None:
     answers, pauses = ask(status=shell("""echo '{"holder": "nat-a"}'"""), egress={})
     assert ([*answers], pauses) == (["status"], [])
 
@@ -240,14 +240,14 @@ def test_it_runs_with_what_a_host_has() -> None:
 HOSTS = [{"cluster_name": "nat", "cluster_egress_ip": "198.51.100.7", "ansible_host": f"203.0.113.{n}"} for n in (8, 9)]
 
 
-def test_a_sound_pair_takes_one_line() -> None:
+def test_a_healthy_cluster_takes_one_line() -> None:
     assert summary({"holder": "nat-a"}, HOSTS) == (
         "nat is healthy: nat-a is active for 198.51.100.7, and the other node could take over. To log in: ssh"
         " admin@203.0.113.8 or ssh admin@203.0.113.9"
     )
 
 
-def test_who_serves_which_zone_is_told_and_what_another_account_has_to_do() -> None:
+def test_the_summary_has_each_azs_active_node_and_the_steps_for_another_account() -> None:
     served = [{"elastic_ip": f"198.51.100.{n}", "holder": f"nat-{n}"} for n in (1, 2)]
     part = {"ansible_port": 2222, "ansible_user": "ubuntu", "evernat_owners_part": "Ask its owner."}
     told = summary({"services": served}, [{**HOSTS[0], **part}, *HOSTS])

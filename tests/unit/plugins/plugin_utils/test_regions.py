@@ -34,7 +34,7 @@ REGIONS = {
         ("ir", ""),  # too short for a place
     ],
 )
-def test_a_slip_is_told_with_the_nearest_region(text: str, meant: str) -> None:
+def test_a_typo_is_reported_with_the_nearest_region(text: str, meant: str) -> None:
     said = _regions.problem("provision_region", text, REGIONS, lambda region: True)
     assert said.startswith(f"provision_region is {text}: AWS has no such region. ")
     assert said.endswith(f"Did you mean {meant}?" if meant else "A region has a name like eu-west-1.")
@@ -49,7 +49,7 @@ def test_a_new_region_is_one_that_answers(region: str, answers: bool, is_fine: b
     assert (_regions.problem("x", region, REGIONS, lambda _region: answers) == "") is is_fine
 
 
-def test_without_a_list_aws_is_the_judge() -> None:
+def test_without_a_list_aws_validates_the_region() -> None:
     assert _regions.problem("x", "eu-wset-1", {}, lambda region: False) == ""
     assert "AWS has no such region" in _regions.problem("x", "Ireland", {}, lambda region: False)
 

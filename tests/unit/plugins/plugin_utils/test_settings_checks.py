@@ -75,13 +75,13 @@ def test_a_router(changed: dict[str, Any], said: list[str]) -> None:
     assert check_router({**ROUTER, **changed}, "nat-a", FACTS) == said
 
 
-def test_what_a_router_cannot_do_without_is_named() -> None:
+def test_missing_router_settings_are_named() -> None:
     given = {name: value for name, value in ROUTER.items() if name not in ("eni_mac", "client_cidrs")}
     assert check_router(given, "nat-a", {}) == ["router_eni_mac is missing.", "router_client_cidrs is missing."]
     assert check_router({}, "nat-a", {})[0] == "router_eni_ip is missing."
 
 
-def test_without_facts_of_links_only_the_form_of_the_own_address_is_judged() -> None:
+def test_without_link_facts_only_the_format_of_the_own_address_is_validated() -> None:
     said = check_router({**ROUTER, "sync_address": "10.0.1"}, "nat-a", {"python": {"version": 3}})
     assert said == ["router_sync_address: 10.0.1 is not an IPv4 address."]
 
@@ -141,7 +141,7 @@ def test_a_clusters_name_is_free_text_that_no_shell_reads(name: str) -> None:
     assert all(each.startswith(f"cluster_name is {name}") for each in problems)
 
 
-def test_what_a_cluster_cannot_do_without_is_named() -> None:
+def test_missing_cluster_settings_are_named() -> None:
     needed = ("name", "region", "eni_id", "eni_mac", "eni_ip", "subnet_cidr")
     said = check_cluster({**CLUSTER_ALONE, "nodes": []}, "nat-a", {})
     assert said == [f"cluster_{name} is missing." for name in needed]

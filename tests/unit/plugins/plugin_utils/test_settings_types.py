@@ -94,7 +94,7 @@ HOSTS = {
         ("[a:1,b:2]", TEXTS, ["a:1", "b:2"]),
     ],
 )
-def test_a_value_means_what_it_says(value: Any, option: dict[str, Any], meant: Any) -> None:
+def test_a_value_is_converted_to_its_type(value: Any, option: dict[str, Any], meant: Any) -> None:
     found = convert(value, option)
     assert found == meant
     assert type(found) is type(meant)
@@ -138,7 +138,7 @@ def test_a_value_means_what_it_says(value: Any, option: dict[str, Any], meant: A
         ([{"a": 1}, "b"], TAGS, "x is a list: it must be a dictionary"),
     ],
 )
-def test_what_means_nothing_is_named_in_one_sentence(value: Any, option: dict[str, Any], said: str) -> None:
+def test_an_invalid_value_is_reported_in_one_sentence(value: Any, option: dict[str, Any], said: str) -> None:
     with pytest.raises(InvalidValue):
         convert(value, option)
     values, (problem,) = convert_all({"x": value}, {"x": option, "absent": {"type": "str"}})
@@ -151,7 +151,7 @@ def test_each_mistake_in_a_value_is_named() -> None:
     assert len(problems) == 4
 
 
-def test_what_can_be_read_of_a_value_is_judged_all_the_same() -> None:
+def test_the_readable_part_of_a_value_is_still_validated() -> None:
     assert fallback_value([{"nam": "a", "subnet_id": "x"}, {"subnet_id": "y"}], HOSTS) == [
         {"name": "a", "subnet_id": "x"}
     ]

@@ -25,7 +25,7 @@ def test_a_network_has_no_problem(text: str) -> None:
         (None, "no prefix length"),
     ],
 )
-def test_what_is_no_network_is_told_in_one_sentence(text: object, part: str) -> None:
+def test_an_invalid_network_is_reported_in_one_sentence(text: object, part: str) -> None:
     problem = cidr_problem(text)
     assert part in problem
     assert str(text) in problem
@@ -46,11 +46,11 @@ def test_an_address_that_the_subnet_can_give_has_no_problem(address: str) -> Non
         ("10.0.1", "not an IPv4 address"),
     ],
 )
-def test_an_address_that_it_cannot_give_is_told_in_one_sentence(address: str, part: str) -> None:
+def test_an_address_that_the_subnet_cannot_assign_is_reported_in_one_sentence(address: str, part: str) -> None:
     assert part in address_problem(address, "10.0.1.0/24")
 
 
-def test_without_a_subnet_only_the_form_is_judged() -> None:
+def test_without_a_subnet_only_the_format_is_validated() -> None:
     assert address_problem("10.0.1.0") == ""
     assert address_problem("ten") != ""
 

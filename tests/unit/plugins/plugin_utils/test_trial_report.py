@@ -38,7 +38,7 @@ def a_run(fault: str = "crash", outage: Any = 6000, **seen: Any) -> dict[str, An
     return {"fault": fault, "from": "nat-a", "to": "nat-b", "phases": PHASES, "traffic": traffic}
 
 
-def test_a_sound_pair_has_a_row_for_each_fault() -> None:
+def test_a_healthy_cluster_has_a_row_for_each_fault() -> None:
     result = report([a_run("planned move", 3000), a_run(outage=6000), a_run(outage=6200), a_run(outage=9000)], PAIR)
     head, moves, crashes, _blank, developers, ec2, _blank, _head, answer = result["lines"]
     assert head.split()[:4] == ["fault", "n", "median", "worst"]

@@ -48,11 +48,11 @@ KNOWN = {
         ("router_tags", ""),
     ],
 )
-def test_a_slip_is_told_from_a_variable_of_ones_own(name: str, meant: str) -> None:
+def test_a_typo_is_distinguished_from_a_users_own_variable(name: str, meant: str) -> None:
     assert misspelled(name, KNOWN) == meant
 
 
-def test_a_slip_is_told_with_what_is_meant_and_a_variable_of_ones_own_with_a_warning() -> None:
+def test_a_typo_gets_a_suggestion_and_a_users_own_variable_a_warning() -> None:
     given = {"provision_tag": {"a": "b"}, "cluster_size": 3, "nodes": 2, "provision_tags": {}}
     slips, strangers = check_names(given, KNOWN)
     assert slips == {"provision_tag": "provision_tags"}
@@ -69,7 +69,7 @@ def test_a_slip_is_told_with_what_is_meant_and_a_variable_of_ones_own_with_a_war
         ("provisioning_tags", {"a": "b"}),
     ],
 )
-def test_what_only_looks_like_ours_is_left_alone(name: str, value: Any) -> None:
+def test_a_variable_that_only_resembles_ours_is_left_alone(name: str, value: Any) -> None:
     slips, warnings = check_names({name: value}, KNOWN, _typos.DERIVED_VARIABLES)
     assert slips == {}
     assert all(each.startswith(f"{name} is not a variable of evernat.aws") for each in warnings)
@@ -87,7 +87,7 @@ def test_a_longer_first_word_is_not_ours() -> None:
     assert check_names({"provisioner": "x", "clusters_size": 3}, KNOWN) == ({}, [])
 
 
-def test_what_the_hosts_are_told_is_declared() -> None:
+def test_the_variables_passed_to_the_nodes_are_declared() -> None:
     """Once, by the role that reads it."""
     specs = [
         yaml.safe_load((ROLES / role / "meta" / "argument_specs.yml").read_text(encoding="utf-8"))["argument_specs"]

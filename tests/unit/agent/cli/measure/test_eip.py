@@ -133,7 +133,7 @@ def test_without_interrupt_ec2_is_only_asked_whether_it_would(aws: Aws, subject:
         subject.dry_run()
 
 
-def test_what_an_error_has_interrupted_is_put_back(aws: Aws, subject: Measurement) -> None:
+def test_a_change_that_an_error_interrupted_is_reverted(aws: Aws, subject: Measurement) -> None:
     aws.holder = {}
     aws.errors = [ApiError("Unavailable", "not now"), ApiError("RequestLimitExceeded", "nor now")]
     subject.bring_back()
@@ -150,7 +150,7 @@ def test_another_host_that_has_taken_it_keeps_it(aws: Aws, subject: Measurement)
     assert aws.routes == []
 
 
-def test_packets_that_take_another_way_tell_nothing(aws: Aws, subject: Measurement) -> None:
+def test_packets_on_another_path_are_ignored(aws: Aws, subject: Measurement) -> None:
     aws.time = 1000.0
     subject._flows = lambda: True
     with pytest.raises(Refused, match="another path"):
@@ -181,7 +181,7 @@ def both(monkeypatch: pytest.MonkeyPatch) -> Mock:
     return made
 
 
-def test_each_service_is_rehearsed_measured_and_put_back(both: Mock, capsys: Any, tmp_path: Path) -> None:
+def test_each_egress_ip_is_dry_run_measured_and_restored(both: Mock, capsys: Any, tmp_path: Path) -> None:
     assert (command.main([]), "allow this node to nat-b." in capsys.readouterr().out) == (0, True)
     both.reset_mock()
     assert command.main(["--interrupt", "--runs", "1", "--out", str(tmp_path / "out")]) == 0
@@ -196,7 +196,7 @@ def test_each_service_is_rehearsed_measured_and_put_back(both: Mock, capsys: Any
 
 
 @pytest.mark.parametrize("error", [ApiError("UnauthorizedOperation", "no"), HostError("no link")])
-def test_an_error_of_ec2_or_the_kernel_is_told_in_a_line(both: Mock, capsys: Any, error: Exception) -> None:
+def test_an_ec2_or_kernel_error_is_reported_in_one_line(both: Mock, capsys: Any, error: Exception) -> None:
     both.a.move_off_and_on.side_effect = error
     both.a.bring_back.side_effect = lambda: both.handler(signal.getsignal(signal.SIGTERM))
     assert (command.main(["--interrupt"]), capsys.readouterr().err) == (1, f"evernat measure: {error}\n")

@@ -92,7 +92,7 @@ def test_an_endpoint_and_an_instance_id_that_are_set_are_taken(here: Host) -> No
     assert (made.instance_id, here.connect.call_args.args[1]) == ("i-set", "https://ec2.example")
 
 
-def test_pacemaker_looks_away_while_ec2s_times_are_taken(here: Host, tmp_path: Path) -> None:
+def test_the_resource_is_unmanaged_while_ec2_is_timed(here: Host, tmp_path: Path) -> None:
     assert command.main(["--interrupt", "--runs", "2", "--out", str(tmp_path / "out")]) == 0
     assert here.steps[2:] == ["maintenance-mode --update true", *["configure"] * 3, "maintenance-mode --delete"]
     polite = {"attachment_id": "eni-attach-1", "force": False}
@@ -117,7 +117,7 @@ def test_after_ctrl_c_the_interface_is_back(here: Host, capsys: Any, seconds: fl
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
-def test_after_a_signal_pacemaker_looks_again(here: Host, monkeypatch: pytest.MonkeyPatch, number: int) -> None:
+def test_after_a_signal_the_resource_is_managed_again(here: Host, monkeypatch: pytest.MonkeyPatch, number: int) -> None:
     """Also if it comes while Pacemaker is told, and once more while all is put back."""
     told: list[str] = []
 
@@ -171,7 +171,7 @@ def test_the_interface_comes_back_after_a_write_whose_answer_was_lost(here: Host
     assert here.steps[-2:] == ["configure", "maintenance-mode --delete"]
 
 
-def test_what_somebody_detaches_between_two_runs_comes_back_at_once(here: Host, capsys: Any) -> None:
+def test_an_eni_detached_between_two_runs_is_reattached_at_once(here: Host, capsys: Any) -> None:
     here.model.later(here.began + 6.0, lambda: here.model.set(here.began + 6.0, status="available", attachment=None))
     assert command.main(["--interrupt"]) == 1
     assert "something else has detached the floating ENI" in capsys.readouterr().err
@@ -206,7 +206,7 @@ def test_without_out_the_times_are_on_the_screen_alone(here: Host, capsys: Any) 
         (command, "run", lambda *asked: SimpleNamespace(returncode=1, stderr="no"), "mode could not be changed: no"),
     ],
 )
-def test_nothing_is_detached_unless_pacemaker_looks_away(
+def test_nothing_is_detached_unless_the_resource_is_unmanaged(
     here: Host, capsys: Any, monkeypatch: pytest.MonkeyPatch, owner: Any, name: str, stand_in: Any, told: str
 ) -> None:
     monkeypatch.setattr(owner, name, stand_in)

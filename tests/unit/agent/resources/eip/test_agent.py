@@ -146,7 +146,7 @@ def test_the_clients_packets_get_the_elastic_ip_as_their_source(call: Any) -> No
 
 
 @pytest.mark.parametrize("association", ["eipassoc-1", ""])
-def test_only_an_association_that_is_there_is_ended_in_a_rehearsal(association: str) -> None:
+def test_a_dry_run_disassociates_only_an_existing_association(association: str) -> None:
     calls = dry_run.calls(Association(EIP, association), "eni-1", "10.0.1.4", ["rtb-1"])
     ended = [each["AssociationId"] for each in calls if each["Action"] == "DisassociateAddress"]
     assert ended == ([association] if association else [])

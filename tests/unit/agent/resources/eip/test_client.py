@@ -40,7 +40,7 @@ NO_CLAIM = {"ResourceId.1": "eipalloc-1", "Tag.1.Key": "evernat:serves", "Tag.1.
         ("claim", ["i-1", 0], "CreateTags", NO_CLAIM),
     ],
 )
-def test_what_ec2_is_asked(method: str, arguments: list[Any], action: str, parameters: dict[str, str]) -> None:
+def test_the_ec2_requests(method: str, arguments: list[Any], action: str, parameters: dict[str, str]) -> None:
     ec2 = Mock(clock_error=0.0, **{"ask.return_value": ElementTree.fromstring(ANSWER)})
     getattr(Client(ec2, "eipalloc-1"), method)(*arguments)
     assert [call.args[0] for call in ec2.ask.call_args_list] == [{"Action": action, **parameters}]

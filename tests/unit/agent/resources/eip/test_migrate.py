@@ -130,7 +130,7 @@ def test_only_a_host_that_is_known_to_serve_skips_the_move(
 
 
 @pytest.mark.parametrize(("answer", "steps"), [(ApiError("Timeout"), MOVE[7:]), (False, MOVE)])
-def test_a_host_that_is_configured_serves_unless_ec2_says_no(
+def test_a_configured_node_is_active_unless_ec2_contradicts_it(
     bench: Bench, monkeypatch: pytest.MonkeyPatch, answer: Any, steps: list[str]
 ) -> None:
     """Pacemaker calls it a move when a lost host is back. With EC2 silent that would fail, and end the service."""

@@ -49,7 +49,7 @@ def test_both_hosts_get_the_packets_until_the_end(told: list[str], tmp_path: Pat
     ]
 
 
-def test_what_nft_refuses_is_told(told: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_nft_error_is_reported(told: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
     refused = SimpleNamespace(returncode=1, stderr="Error: No such file or directory")
     monkeypatch.setattr(mirror, "run", lambda argv, seconds: refused)
     with pytest.raises(ocf.Failure, match="could not mirror client traffic to the peer: Error: No such file"):

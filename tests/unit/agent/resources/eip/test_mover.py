@@ -64,7 +64,7 @@ def test_only_the_association_that_was_read_is_ended() -> None:
     ("holder", "calls"),
     [("", ["describe", "associate"]), (PEER, ["describe", "disassociate", "associate"]), (ME, ["describe"])],
 )
-def test_it_is_taken_from_whoever_is_silent(bench: Callable[..., Bench], holder: str, calls: list[str]) -> None:
+def test_the_address_is_taken_from_a_silent_node(bench: Callable[..., Bench], holder: str, calls: list[str]) -> None:
     made = bench(holder)
     outcome = made.take()
     assert made.ec2.calls == [*calls, "route", "route"]
@@ -82,7 +82,7 @@ def test_a_host_that_answers_keeps_it(bench: Callable[..., Bench]) -> None:
     assert made.ec2.routes
 
 
-def test_a_host_that_tells_ec2_so_keeps_it(bench: Callable[..., Bench]) -> None:
+def test_a_node_that_claims_the_address_keeps_it(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
     made.ec2.claim = f"{PEER} 1010"
     with pytest.raises(ocf.Failure, match="has claimed it, so it is active"):
@@ -108,7 +108,7 @@ def test_an_active_peer_that_rejoins_during_the_start_keeps_the_address(bench):
     assert made.ec2.place == (PEER_ENI, PEER_IP, PEER)
 
 
-def test_what_somebody_has_moved_elsewhere_stays_there(bench: Callable[..., Bench]) -> None:
+def test_an_address_that_an_operator_has_moved_stays_there(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
     made.ec2.place = ("eni-0cccccccccccccccc", "10.0.9.9", "i-0cccccccccccccccc")
     with pytest.raises(ocf.Failure, match="outside this cluster"):
@@ -129,7 +129,7 @@ def test_it_is_taken_from_this_hosts_former_interface_though_the_other_host_answ
     assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
 
 
-def test_who_loses_the_race_writes_no_route(bench: Callable[..., Bench]) -> None:
+def test_the_loser_of_the_race_writes_no_route(bench: Callable[..., Bench]) -> None:
     made = bench()
 
     def win(action: str) -> None:
@@ -235,7 +235,7 @@ def test_an_end_without_an_answer_is_not_repeated_after_a_fence_either(bench: Ca
     assert made.ec2.calls[:3] == ["describe", "disassociate", "associate"]
 
 
-def test_what_was_read_long_ago_is_read_again_before_an_end(bench: Callable[..., Bench]) -> None:
+def test_an_old_read_is_repeated_before_a_disassociation(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
     made.ec2.errors["disassociate"] = ["RequestLimitExceeded"] * 40
     made.take()
@@ -283,7 +283,7 @@ def test_a_start_after_one_that_failed_gets_over_an_error(
 
 
 @pytest.mark.parametrize(("asker", "age", "claimed"), [(ME, 60, ""), (PEER, 0, ""), (ME, 5, f"{PEER} 998")])
-def test_an_answer_that_may_hide_a_claim_is_asked_for_anew(
+def test_a_response_that_may_hide_a_claim_is_requested_again(
     bench: Callable[..., Bench], asker: str, age: float, claimed: str
 ) -> None:
     """One that is old, of unknown age, or of a moment at which the last claim still held."""
@@ -294,7 +294,7 @@ def test_an_answer_that_may_hide_a_claim_is_asked_for_anew(
         made.take()
 
 
-def test_a_claim_that_was_withdrawn_keeps_nobody_off(bench: Callable[..., Bench]) -> None:
+def test_a_withdrawn_claim_blocks_no_failover(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
     made.ec2.claim = f"{PEER} 1030"
     made.ec2.before = lambda action: setattr(made.ec2, "claim", f"{PEER} 0") if action == "mark" else None
@@ -351,7 +351,7 @@ def test_a_start_waits_for_the_slowest_table(bench: Callable[..., Bench], monkey
 
 
 @pytest.mark.parametrize("link", [None, "ens6"])
-def test_the_link_is_needed_and_does_not_tell_who_has_the_address(
+def test_the_link_is_required_but_does_not_show_which_node_has_the_address(
     bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, link: str | None
 ) -> None:
     monkeypatch.setattr(netconfig, "wait_for_link", lambda mac, deadline: {PARAMETERS["mac_address"]: link}[mac])
@@ -475,7 +475,7 @@ def test_ec2_is_asked_in_its_own_words() -> None:
     assert ec2.asked[-1]["Action"] == "ReplaceRoute"
 
 
-def test_an_early_look_is_the_first_one() -> None:
+def test_a_prefetched_read_counts_as_the_first() -> None:
     address, other = (
         f"<r><addressesSet><item><allocationId>{EIP}</allocationId><associationId>{each}</associationId></item></addressesSet></r>"
         for each in ("eipassoc-1", "eipassoc-2")
@@ -488,7 +488,7 @@ def test_an_early_look_is_the_first_one() -> None:
     assert ec2.ask.call_args.args[1] == 1.0  # the second one has the time that it is given
 
 
-def test_an_early_look_runs_in_the_background() -> None:
+def test_a_prefetch_runs_in_the_background() -> None:
     ec2: Any = Answers()
     askers = []
 
@@ -530,12 +530,12 @@ def view(*addresses: str, rules: tuple[Rule, ...] = (), snat: bool = True) -> Vi
     return View(link, [Address(3, ip, 32) for ip in addresses], routes, list(rules), {}, snat)
 
 
-def test_the_address_alone_tells_who_serves() -> None:
+def test_the_address_alone_determines_the_active_node() -> None:
     assert netconfig.is_stopped(view(netconfig.PLACEHOLDER_ADDRESS), CONFIG)
     assert not netconfig.is_stopped(view(netconfig.PLACEHOLDER_ADDRESS, OWN_IP), CONFIG)
 
 
-def test_what_leads_the_clients_packets_here_is_looked_at() -> None:
+def test_the_routing_of_client_packets_to_this_node_is_checked() -> None:
     ours = (Rule(100, 100, source=OWN_IP), Rule(100, 100, mark=70))
     assert netconfig.faults(view(OWN_IP, rules=ours), CONFIG) == []
     assert netconfig.faults(view(OWN_IP, rules=ours[:1]), CONFIG) == ["routing rule fwmark 0x46 lookup 100 is missing"]
@@ -572,7 +572,7 @@ class KernelWithBoth:
         self.gone.append(address.ip)
 
 
-def test_who_no_longer_serves_no_longer_answers(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_node_that_is_no_longer_active_stops_answering_probes(monkeypatch: pytest.MonkeyPatch) -> None:
     """First the clients' packets go to the other host, then the address goes by which that one asks."""
     kernel = KernelWithBoth()
     monkeypatch.setattr(netconfig, "Netlink", lambda: kernel)
@@ -691,7 +691,7 @@ def test_a_route_that_was_throttled_for_long_is_not_written_once_the_address_has
     assert made.ec2.routes == {}
 
 
-def test_a_move_tells_what_each_step_took(bench: Callable[..., Bench]) -> None:
+def test_a_move_returns_the_duration_of_each_step(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
     made.service._settings.route_tables[:] = TABLES[:1]
     made.ec2.wait = lambda action, timeout: made.clock.sleep(0.5)

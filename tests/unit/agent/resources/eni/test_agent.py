@@ -304,7 +304,7 @@ def test_a_probe_is_a_monitor_without_an_interval(
 
 
 @pytest.mark.parametrize("meta", [{}, {"OCF_RESKEY_CRM_meta_interval": "0"}, {"OCF_RESKEY_CRM_meta_interval": "5000"}])
-def test_monitor_tells_absent_healthy_broken_and_degraded(
+def test_monitor_distinguishes_absent_healthy_broken_and_degraded(
     bench: Callable[..., Bench], meta: dict[str, str], capsys: pytest.CaptureFixture[str]
 ) -> None:
     made = bench()
@@ -326,7 +326,7 @@ def test_monitor_tells_absent_healthy_broken_and_degraded(
     assert made.ec2.calls == []
 
 
-def test_a_table_without_room_is_told_and_nothing_is_repaired(
+def test_a_full_conntrack_table_is_reported_and_nothing_is_repaired(
     bench: Callable[..., Bench], capsys: pytest.CaptureFixture[str]
 ) -> None:
     made = bench()
@@ -401,7 +401,7 @@ def test_a_start_holds_the_lock_and_goes_on_without_one_that_it_cannot_get(
     assert ("no lock" in str(made.log.lines)) is is_taken
 
 
-def test_a_kernel_that_does_not_tell_fails_the_start_before_anything_is_moved(bench: Callable[..., Bench]) -> None:
+def test_an_unreadable_kernel_fails_the_start_before_anything_is_moved(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
     made.host.unreadable = True
     with pytest.raises(ocf.Failure, match="could not be read"):
@@ -440,7 +440,7 @@ def test_a_move_is_remembered_with_what_its_steps_took(bench: Callable[..., Benc
     assert (move["seconds"], sum(move["phases"].values()), made.log.last()["seconds"]) == (took,) * 3
 
 
-def test_connections_are_waited_for_half_of_the_time_at_most_and_each_wait_is_told(
+def test_the_wait_for_connections_takes_at_most_half_the_timeout_and_is_logged(
     bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     made = bench(replication=True)
@@ -517,7 +517,7 @@ def test_a_fenced_holder_is_not_waited_for(bench: Callable[..., Bench], fencing:
     assert made.writes()[: len(refused) + 1] == [*refused, first]
 
 
-def test_what_the_other_host_has_given_up_is_attached_before_it_is_read(bench: Callable[..., Bench]) -> None:
+def test_an_eni_that_the_peer_has_released_is_attached_before_it_is_read(bench: Callable[..., Bench]) -> None:
     """A read would cost the clients of a planned move a tenth of a second."""
     made = bench()
     assert made.start() == ocf.OCF_SUCCESS
@@ -544,7 +544,7 @@ def test_the_journal_has_each_write_and_no_other_step(bench: Callable[..., Bench
 
 
 @pytest.mark.parametrize(("holder", "is_ours"), [(ME, True), (PEER, False), (None, False)])
-def test_ec2_tells_whether_a_link_that_is_here_stays(bench: Callable[..., Bench], holder: str, is_ours: bool) -> None:
+def test_ec2_decides_whether_a_present_link_stays(bench: Callable[..., Bench], holder: str, is_ours: bool) -> None:
     made = bench(holder)
     assert eni_mover.EniMover(made.call("start"), made.tools).is_ours() is is_ours
 
@@ -614,7 +614,7 @@ def test_an_early_answer_of_long_ago_is_asked_for_again() -> None:
     assert answer()
 
 
-def test_what_failed_early_is_asked_for_again() -> None:
+def test_a_failed_prefetch_is_repeated() -> None:
     heard: list[str] = []
 
     def ask() -> str:
@@ -754,7 +754,7 @@ def test_a_link_that_is_here_is_configured_even_without_metadata_service(bench: 
     assert made.ec2.calls == []
 
 
-def test_a_link_that_is_just_leaving_is_attached_anew(bench: Callable[..., Bench]) -> None:
+def test_a_link_that_is_being_detached_is_attached_again(bench: Callable[..., Bench]) -> None:
     made = bench()
     made.ec2._hold(ME, "detaching")
     made.host.link = ENI
@@ -793,7 +793,7 @@ def test_no_instance_id_is_a_failure_with_a_reason(bench: Callable[..., Bench]) 
 
 @pytest.mark.parametrize("action", ["describe", "detach", "attach"])
 @pytest.mark.parametrize("times", [1, 3])
-def test_what_ec2_refuses_for_a_moment_is_asked_for_again(bench: Callable[..., Bench], action: str, times: int) -> None:
+def test_a_call_that_ec2_refuses_temporarily_is_retried(bench: Callable[..., Bench], action: str, times: int) -> None:
     made = bench(PEER)
     made.ec2.errors[action] = ["UnauthorizedOperation"] * times
     began = made.clock.now()
@@ -838,7 +838,7 @@ def test_a_link_is_waited_for_while_ec2_is_silent_and_not_once_it_goes_to_the_ot
     assert made.host.steps == ["wait_for_link"] * waits
 
 
-def test_a_link_is_not_waited_for_once_somebody_has_detached_the_interface(bench: Callable[..., Bench]) -> None:
+def test_there_is_no_wait_for_the_link_after_an_external_detach(bench: Callable[..., Bench]) -> None:
     made = bench()
     made.ec2.describe = describe = Mock(wraps=made.ec2.describe)  # type: ignore[method-assign]
     assert not eni_mover.EniMover(made.call("start"), made.tools).wait_until_here(Deadline(60, made.clock.now))
@@ -883,7 +883,7 @@ def test_the_starts_that_failed_are_forgotten_by_pacemaker_once_one_serves(bench
     assert len(made.forgotten) == 1
 
 
-def test_a_failure_that_repeats_for_ever_does_not_hammer_ec2(bench: Callable[..., Bench]) -> None:
+def test_a_persistent_failure_does_not_flood_ec2(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
     made.ec2.errors["detach"] = ["UnauthorizedOperation"] * 1000
     seconds, calls = [], []
@@ -906,7 +906,7 @@ def test_the_pause_after_failures_leaves_a_short_start_its_time(bench: Callable[
 
 
 @pytest.mark.parametrize(("alone", "writes"), [(True, []), (False, ["detach"])])
-def test_after_a_start_that_was_killed_it_stays_attached_where_nobody_else_could_take_it(
+def test_after_a_killed_start_the_eni_stays_attached_if_no_other_node_could_take_it(
     bench: Callable[..., Bench], alone: bool, writes: list[str]
 ) -> None:
     made = bench(ME)
@@ -918,7 +918,7 @@ def test_after_a_start_that_was_killed_it_stays_attached_where_nobody_else_could
     assert made.writes() == writes
 
 
-def test_a_stop_does_not_fail_where_nobody_tells_who_is_there(bench: Callable[..., Bench]) -> None:
+def test_a_stop_does_not_fail_if_the_membership_is_unknown(bench: Callable[..., Bench]) -> None:
     made = bench(ME)
     made.host.link = ENI
     failed_starts.record_start(ENI)
@@ -1102,7 +1102,7 @@ def test_an_api_error_is_nothing_to_monitor(bench: Callable[..., Bench], code: s
 # validate-all
 
 
-def test_validate_all_level_0_looks_at_nothing(bench: Callable[..., Bench]) -> None:
+def test_validate_all_level_0_checks_nothing(bench: Callable[..., Bench]) -> None:
     made = bench()
     assert agent.validate_all(made.call("validate-all")) == ocf.OCF_SUCCESS
     assert made.ec2.calls == []
@@ -1133,7 +1133,7 @@ def test_validate_all_level_10_asks_for_the_rights(
         ),
     ],
 )
-def test_validate_all_level_10_tells_what_is_wrong(
+def test_validate_all_level_10_reports_the_problem(
     bench: Callable[..., Bench], prepare: Callable[[Bench], None], reason: str
 ) -> None:
     made = bench(PEER)
@@ -1149,7 +1149,7 @@ def test_validate_all_refuses_an_interface_that_would_go_with_its_instance(bench
         validate.validate(made.call("validate-all"), made.tools)
 
 
-def test_the_watcher_rehearses_the_attach_to_this_host(bench: Callable[..., Bench]) -> None:
+def test_the_watcher_dry_runs_the_attach_to_this_node(bench: Callable[..., Bench]) -> None:
     made: Any = bench(PEER)
     assert (eni.dry_run_takeover(made.settings, made.ec2, ME, 5.0), made.ec2.calls) == ([], ["may_attach"])
 
@@ -1158,7 +1158,7 @@ def test_the_watcher_rehearses_the_attach_to_this_host(bench: Callable[..., Benc
 
 
 @pytest.mark.parametrize(("age", "since"), [(60.0, 940.0), (None, None)])
-def test_ec2_tells_since_when_the_holder_has_it(
+def test_ec2_provides_the_time_of_the_attachment(
     bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, age: float | None, since: float | None
 ) -> None:
     ec2: Any = bench(ME).ec2

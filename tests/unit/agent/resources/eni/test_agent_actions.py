@@ -41,7 +41,7 @@ def test_a_start_asks_the_other_host_and_corosync_while_it_is_loaded(
     connect.assert_called_once_with("eu-west-1", None, private_ip="10.0.1.100", is_urgent=True)
 
 
-def test_the_metadata_service_tells_which_instance_this_is(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
+def test_the_metadata_service_provides_the_instance_id(monkeypatch: pytest.MonkeyPatch, settings: Any) -> None:
     monkeypatch.setattr(session, "ec2_client", Mock())
     monkeypatch.setattr(dependencies, "find_instance_id", lambda metadata, timeout: "i-told")
     assert dependencies.Dependencies(settings).instance_id(1.0) == "i-told"

@@ -57,7 +57,7 @@ def test_nothing_is_found_where_all_is_as_it_should_be() -> None:
     assert kinds() == []
 
 
-def test_what_is_not_expected_is_not_looked_at() -> None:
+def test_a_value_without_an_expectation_is_not_checked() -> None:
     assert drift.compare(drift.Expected(ENI, "10.0.1.100", tables=[TABLE]), seen(), HERE) == []
 
 
@@ -105,14 +105,14 @@ def test_the_own_interface_may_be_called_gone_while_it_moves() -> None:
     assert kinds(routes={TABLE: DeletedTarget(ENI)}) == []
 
 
-def test_what_cuts_the_clients_off_is_told_first() -> None:
+def test_drift_that_blocks_the_clients_is_reported_first() -> None:
     """Pacemaker keeps 200 characters, by which the other host judges."""
     found = drift.compare(WANTED, seen(groups=[f"sg-{number}" for number in range(40)], routes={TABLE: ""}), HERE)
     assert [reports.cuts_off(reason) for reason in drift.reasons(found)] == [True, False]
     assert reports.cuts_off("; ".join(drift.reasons(found))[:200])
 
 
-def test_what_nobody_expects_is_not_looked_at() -> None:
+def test_a_resource_without_an_expectation_is_not_read() -> None:
     wanted = drift.Expected(ENI, "10.0.1.100")
     assert drift.compare(wanted, seen(elastic_ip="", groups=[], routes={}), HERE) == []
 
@@ -149,7 +149,7 @@ def test_the_calls_that_put_things_right() -> None:
     "changes",
     [{"elastic_ip": "eipalloc-9"}, {"groups": []}, {"routes": {}}, {"instance_id": OTHER}, {"instance_id": ""}],
 )
-def test_what_somebody_else_decided_is_never_overwritten(changes: dict[str, Any]) -> None:
+def test_an_operators_change_is_never_overwritten(changes: dict[str, Any]) -> None:
     assert calls(list(drift.REPAIRABLE_KINDS), **changes) == []
 
 
@@ -159,7 +159,7 @@ def account_of(client: FakeEc2, *allowed: str) -> DriftScanner:
     return DriftScanner(WANTED, allowed, connect, partial(eni.dry_run_takeover, own))
 
 
-def test_a_look_is_five_filtered_calls() -> None:
+def test_a_check_makes_five_filtered_calls() -> None:
     client = FakeEc2()
     outcome = account_of(client).scan()
     assert (outcome.found, outcome.trouble) == ([], "")
@@ -201,7 +201,7 @@ def test_an_api_error_is_no_finding(action: str) -> None:
         (-86400.0, "this node's clock is 1440 min ahead of EC2's"),
     ],
 )
-def test_a_clock_that_is_wrong_is_told_and_no_finding(error: float, trouble: str) -> None:
+def test_a_wrong_clock_is_reported_but_is_no_finding(error: float, trouble: str) -> None:
     client = FakeEc2()
     client.clock_error = error
     outcome = account_of(client).scan()
@@ -221,7 +221,7 @@ def test_an_interface_that_is_not_shown_is_an_error_and_no_finding() -> None:
     assert account_of(FakeEc2(DescribeNetworkInterfaces="<R/>")).scan().found is None
 
 
-def test_after_a_repair_it_looks_again() -> None:
+def test_a_repair_is_followed_by_another_check() -> None:
     on = INTERFACE.replace("<sourceDestCheck>false", "<sourceDestCheck>true")
     client = FakeEc2(DescribeNetworkInterfaces=on)
     outcome = account_of(client, "source_dest_check").scan()
@@ -240,7 +240,7 @@ def test_after_a_repair_it_looks_again() -> None:
     assert account_of(client, "source_dest_check").scan().found == []
 
 
-def test_a_repair_that_is_refused_is_told_beside_the_finding() -> None:
+def test_a_refused_repair_is_reported_with_the_finding() -> None:
     on = INTERFACE.replace("<sourceDestCheck>false", "<sourceDestCheck>true")
     denied = ApiError("UnauthorizedOperation", "not you")
     outcome = account_of(
@@ -251,7 +251,7 @@ def test_a_repair_that_is_refused_is_told_beside_the_finding() -> None:
     assert outcome.trouble == "ModifyNetworkInterfaceAttribute: UnauthorizedOperation: not you"
 
 
-def test_the_rehearsal_tries_each_repair_that_is_allowed() -> None:
+def test_the_dry_run_tries_each_allowed_repair() -> None:
     client = FakeEc2()
     client.dry_run = Mock()
     account_of(client).dry_run()
@@ -277,7 +277,7 @@ def test_the_rehearsal_tries_each_repair_that_is_allowed() -> None:
         ({"DescribeNetworkInterfaces": "<R/>"}, "InvalidNetworkInterfaceID.NotFound: EC2 shows no"),
     ],
 )
-def test_the_standby_rehearses_what_a_move_begins_with(answers: dict[str, Any], trouble: str) -> None:
+def test_the_standby_dry_runs_the_first_call_of_a_failover(answers: dict[str, Any], trouble: str) -> None:
     client = FakeEc2(**answers)
     outcome = account_of(client).scan_from_standby()
     assert outcome.found == []
@@ -301,7 +301,7 @@ def test_a_repair_that_is_refused_keeps_no_other_one_back() -> None:
     assert (changes, len(outcome.repaired)) == (["ModifyNetworkInterfaceAttribute"] * 2 + ["AssociateAddress"], 1)
 
 
-def test_a_repair_is_told_though_ec2_is_silent_after_it() -> None:
+def test_a_repair_is_reported_although_ec2_is_silent_afterwards() -> None:
     client = FakeEc2(DescribeNetworkInterfaces=INTERFACE.replace("<sourceDestCheck>false", "<sourceDestCheck>true"))
 
     def ask(parameters: dict[str, str], timeout: float) -> Any:
@@ -327,14 +327,14 @@ def test_a_secondary_address_is_found_by_the_mac_and_has_an_elastic_ip_of_its_ow
     assert client.asked[0]["Filter.2.Value.1"] == "02:00:00:00:00:01"
 
 
-def test_the_standby_rehearses_as_itself_and_tells_what_makes_a_takeover_worse() -> None:
+def test_the_standby_dry_runs_as_itself_and_reports_what_would_slow_a_failover() -> None:
     client, dry_run = FakeEc2(), Mock(return_value=[drift.Finding("route", "slower")])
     outcome = DriftScanner(WANTED, (), lambda: (client, lambda timeout: HERE), dry_run).scan_from_standby()
     assert (outcome.found, dry_run.call_args.args[:2]) == (dry_run.return_value, (client, HERE))
 
 
 @pytest.mark.parametrize("way", ["scan", "find", "dry_run", "scan_from_standby"])
-def test_all_calls_of_a_look_share_its_time(way: str) -> None:
+def test_all_calls_of_a_check_share_its_deadline(way: str) -> None:
     client, given = FakeEc2(DescribeNetworkInterfaces=INTERFACE.replace(">false<", ">true<")), []
 
     def ask(parameters: dict[str, str], timeout: float) -> Any:
@@ -413,7 +413,7 @@ def found(*reasons: str) -> Outcome:
     return Outcome([drift.Finding("source_dest_check", reason) for reason in reasons])
 
 
-def test_whoever_serves_looks_each_minute_and_not_more_often(looks: Looks) -> None:
+def test_the_active_node_checks_once_a_minute_at_most(looks: Looks) -> None:
     looks.run(70)
     assert looks.looks == 0  # the ENI has only just come
     looks.run(20)
@@ -446,7 +446,7 @@ def test_an_ec2_that_throttles_is_asked_less(looks: Looks) -> None:
     assert looks.looks <= 2 + 3600 / 300
 
 
-def test_a_host_without_the_interface_rehearses_to_take_it(looks: Looks, log: Recorder) -> None:
+def test_the_standby_dry_runs_a_failover(looks: Looks, log: Recorder) -> None:
     looks.run(3600, here=False)
     assert looks.looks == 0
     assert 1 <= looks.rehearsals <= 1 + 3600 / 300
@@ -474,7 +474,7 @@ def test_rights_that_are_lacking_are_a_note_and_no_finding(looks: Looks, log: Re
     assert findings.read(ENI, checks_drift.PERMISSIONS_KIND) == []
 
 
-def test_a_takeover_that_ec2_did_not_answer_for_is_rehearsed_again_soon(looks: Looks) -> None:
+def test_a_dry_run_that_ec2_did_not_answer_is_repeated_soon(looks: Looks) -> None:
     """And only once: an API that stays away is not asked more often."""
     looks.rehearsal = Outcome([], "this node could not take over: Timeout: no answer")
     looks.run(FIRST, here=False)
@@ -488,7 +488,7 @@ def test_a_takeover_that_ec2_did_not_answer_for_is_rehearsed_again_soon(looks: L
     assert not looks.check.has_trouble()
 
 
-def test_what_was_found_is_known_by_its_kind(looks: Looks) -> None:
+def test_a_finding_is_identified_by_its_kind(looks: Looks) -> None:
     looks.outcome = found("the check is on")
     looks.run(FIRST)
     assert looks.check.finds("source_dest_check")
@@ -497,7 +497,7 @@ def test_what_was_found_is_known_by_its_kind(looks: Looks) -> None:
     assert not looks.check.finds("source_dest_check")
 
 
-def test_a_finding_is_told_until_it_is_gone_and_logged_once(looks: Looks, log: Recorder) -> None:
+def test_a_finding_is_reported_until_it_clears_and_logged_once(looks: Looks, log: Recorder) -> None:
     looks.outcome = found("the check is on")
     looks.run(1200)
     assert looks.told() == ["the check is on"]
@@ -510,7 +510,7 @@ def test_a_finding_is_told_until_it_is_gone_and_logged_once(looks: Looks, log: R
     ]
 
 
-def test_what_has_just_changed_is_looked_at_again_soon(looks: Looks) -> None:
+def test_a_recent_change_is_checked_again_soon(looks: Looks) -> None:
     looks.outcome = found("the route is missing")  # as while a pair is being built
     looks.run(FIRST)
     assert looks.told() == ["the route is missing"]
@@ -519,13 +519,13 @@ def test_what_has_just_changed_is_looked_at_again_soon(looks: Looks) -> None:
     assert looks.told() == []
 
 
-def test_what_was_repaired_is_looked_at_again_soon(looks: Looks) -> None:
+def test_a_repair_is_checked_again_soon(looks: Looks) -> None:
     looks.outcome = Outcome([], repaired=["the check is on"])
     looks.run(3600)
     assert looks.looks > 55  # else each 72 s
 
 
-def test_while_ec2_is_silent_the_last_finding_holds_and_then_says_that_it_is_old(looks: Looks, log: Recorder) -> None:
+def test_while_ec2_is_silent_the_last_finding_holds_and_is_then_marked_as_old(looks: Looks, log: Recorder) -> None:
     looks.outcome = found("the check is on")
     looks.run(FIRST)
     looks.outcome = Outcome(None, "Timeout: no answer")
@@ -540,7 +540,7 @@ def test_while_ec2_is_silent_the_last_finding_holds_and_then_says_that_it_is_old
     assert looks.told() == ["the check is on"]
 
 
-def test_all_that_a_look_brings_is_logged(looks: Looks, log: Recorder) -> None:
+def test_all_results_of_a_check_are_logged(looks: Looks, log: Recorder) -> None:
     for looks.outcome in (found("a", "b"), Outcome([], repaired=["c", "d"])):
         looks.run(SERVING)
     told = [f"{key} {text}" for _level, fields in log.lines for key, text in fields.items() if key != "action"]
@@ -554,7 +554,7 @@ def test_a_repair_is_logged_although_its_finding_never_stood(looks: Looks, log: 
     assert looks.told() == []
 
 
-def test_ec2s_silence_alone_is_never_told(looks: Looks, log: Recorder) -> None:
+def test_a_silent_ec2_alone_is_never_reported(looks: Looks, log: Recorder) -> None:
     looks.outcome = Outcome(None, "Timeout: no answer")
     looks.run(7200)
     assert looks.told() == []
@@ -575,13 +575,13 @@ def test_findings_leave_with_the_interface(looks: Looks) -> None:
     assert looks.told() == []
 
 
-def test_what_an_earlier_daemon_left_is_removed(looks: Looks) -> None:
+def test_the_findings_of_an_earlier_daemon_are_removed(looks: Looks) -> None:
     findings.write(ENI, ["old"])
     looks.run(10, here=False)
     assert looks.told() == []
 
 
-def test_a_look_that_hangs_holds_up_no_round(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, log: Recorder) -> None:
+def test_a_hung_check_delays_no_round(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, log: Recorder) -> None:
     monkeypatch.setattr(findings, "FINDINGS_FILE", f"{tmp_path}/{{}}.{{}}")
     begun: list[float] = []
     has_begun = threading.Event()
@@ -611,7 +611,7 @@ def test_a_fault_of_ours_ends_no_watcher(looks: Looks, log: Recorder) -> None:
     assert [fields["reason"] for _unused, fields in log.lines] == ["RuntimeError: a bug"]
 
 
-def test_the_file_is_for_root_alone_and_a_full_disk_is_said_once(looks: Looks, log: Recorder) -> None:
+def test_the_file_is_readable_only_by_root_and_a_full_disk_is_logged_once(looks: Looks, log: Recorder) -> None:
     looks.outcome = found("the check is on")
     looks.run(FIRST)
     path = findings.FINDINGS_FILE.format(ENI, findings.DRIFT)
@@ -643,13 +643,13 @@ def test_a_wrong_clock_is_a_note_of_its_own_and_no_trouble(looks: Looks) -> None
     )
 
 
-def test_a_hurry_brings_one_look(looks: Looks) -> None:
+def test_an_urgent_request_causes_one_check(looks: Looks) -> None:
     looks.check.run_now()
     looks.run(70)
     assert looks.looks == 1
 
 
-def test_the_standby_looks_again_soon_after_a_finding_has_come_or_gone(looks: Looks) -> None:
+def test_the_standby_checks_again_soon_after_a_finding_appears_or_clears(looks: Looks) -> None:
     for looks.rehearsal in (found("it would be slow"), found()):
         before = looks.rehearsals
         while looks.rehearsals == before:

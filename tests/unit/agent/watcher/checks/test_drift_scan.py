@@ -46,7 +46,7 @@ def made(environ: dict[str, str], tmp_path: Path) -> Any:
     )
 
 
-def test_the_parameters_say_what_is_expected(made: Any) -> None:
+def test_the_parameters_define_the_expectations(made: Any) -> None:
     place = "eni-0123456789abcdef0", "10.0.1.100", "eipalloc-0123456789abcdef0"
     assert vars(made.expected) == vars(Expected(*place, ["sg-0123456789abcdef0"], ["rtb-0123456789abcdef0"]))
     assert (made._allowed, made._mac) == (["route"], "02:00:00:00:00:01")
@@ -60,14 +60,14 @@ def test_a_service_of_two_zones_is_looked_for_at_the_hosts_interface(environ: di
     )
 
 
-def test_each_look_has_a_connection_of_its_own(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_each_check_has_its_own_connection(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(session, "ec2_client", lambda region, endpoint, _metadata: (region, endpoint))
     monkeypatch.setattr(imds, "find_instance_id", lambda _metadata, timeout: {1.0: "i-own"}[timeout])
     client, instance_id = made._connect()
     assert (client, instance_id(1.0)) == (("eu-west-1", "http://127.0.0.1:9"), "i-own")
 
 
-def test_the_data_path_tells_of_the_clients(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_data_path_provides_the_clients(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     around, some = made._path_check, Mock(return_value=["10.0.2.5"])
     monkeypatch.setattr(conntrack_sample, "client_addresses", some)
     assert around.clients() == ["10.0.2.0/24", "10.0.3.0/24"]
@@ -75,7 +75,7 @@ def test_the_data_path_tells_of_the_clients(made: Any, monkeypatch: pytest.Monke
     some.assert_called_once_with(around.clients(), silent_clients.SAMPLE_SIZE)
 
 
-def test_the_metadata_service_tells_of_this_host(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_metadata_service_identifies_this_node(made: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     items = {"mac": MAC, "local-ipv4": "10.0.1.4", f"network/interfaces/macs/{MAC}/security-group-ids": "sg-1\nsg-2"}
     monkeypatch.setattr(imds.Metadata, "item", lambda self, name, timeout: timeout <= 2 and items[name])
     own = made._path_check.host()

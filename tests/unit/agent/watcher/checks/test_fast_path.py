@@ -56,7 +56,7 @@ def traffic() -> Traffic:
 
 
 @pytest.mark.parametrize(("came", "left", "slow"), [(100, 100, 2), (100, 60, 40), (0, 0, 0), (100, 0, 100)])
-def test_what_is_usual_wants_nothing(traffic: Traffic, came: int, left: int, slow: int) -> None:
+def test_ordinary_traffic_causes_no_change(traffic: Traffic, came: int, left: int, slow: int) -> None:
     """So are packets that strangers send, which nobody forwards."""
     assert {traffic.look(came, left, slow=slow) for _unused in range(20)} == {""}
 
@@ -200,7 +200,7 @@ def test_rules_that_change_all_the_time_are_no_burden(world: World) -> None:
     assert world.told == ["", RECHECK_ARGUMENT, RECHECK_ARGUMENT]
 
 
-def test_nothing_is_done_where_nobody_wants_it(world: World) -> None:
+def test_nothing_is_done_if_the_fast_path_is_off(world: World) -> None:
     Path(fast_path.FAST_PATH_RULES_FILE).unlink()
     for _unused in range(2 * WINDOW_SAMPLES):
         world.look(100, 0)
@@ -221,14 +221,14 @@ def test_packets_of_the_host_itself_are_not_counted(shared_link: World) -> None:
     assert (look.packets, look.received, look.sent, look.slow) == (7, 7, 5, 0)
 
 
-def test_a_link_of_its_own_is_judged_by_its_bytes(world: World) -> None:
+def test_a_dedicated_link_is_evaluated_by_its_bytes(world: World) -> None:
     world.own = {"slow": 2}
     world.look(7, 5)
     assert vars(fast_path.read_counters("ens6")) == vars(Sample(7, 7 * PACKET, 5 * PACKET, 2, [7, 2]))
 
 
 @pytest.mark.parametrize("place", [INGRESS, EGRESS])
-def test_lost_filters_are_made_again_at_once_and_not_for_ever(shared_link: World, place: int) -> None:
+def test_lost_filters_are_recreated_at_once_a_limited_number_of_times(shared_link: World, place: int) -> None:
     """Without them, packets of the fast path leave with a wrong address."""
     shared_link.look(1, 1)
     shared_link.seen[place] = None
@@ -241,7 +241,7 @@ def test_lost_filters_are_made_again_at_once_and_not_for_ever(shared_link: World
     assert shared_link.told == ["", "", ""]
 
 
-def test_of_several_watchers_one_looks_after_it_whoever_serves(world: World) -> None:
+def test_one_of_several_watchers_manages_the_fast_path_whichever_is_active(world: World) -> None:
     mine = [True, True, False, True]
     world.part._is_chosen = lambda: mine.pop(0)
     for here in (False, True, True, False):
@@ -251,7 +251,7 @@ def test_of_several_watchers_one_looks_after_it_whoever_serves(world: World) -> 
 
 
 @pytest.mark.parametrize("counted", [[0, 100], [400, 0], [150, 100]])
-def test_a_counter_that_begins_anew_tells_nothing_of_the_time_before(counted: list[int]) -> None:
+def test_a_counter_reset_gives_no_rate_for_the_time_before(counted: list[int]) -> None:
     judge = StallDetector()
     for number in range(1, WINDOW_SAMPLES + 1):
         judge.take(Sample(100 * number, PACKET * number, 0, 0, [100 * number, 100]), number)
@@ -263,7 +263,7 @@ def test_one_packet_that_leaves_without_it_is_no_proof(traffic: Traffic) -> None
     assert [traffic.look(0, 0), traffic.look(1, 1)] == ["", ""]
 
 
-def test_strangers_packets_of_long_ago_hide_nothing(traffic: Traffic) -> None:
+def test_old_foreign_packets_hide_nothing(traffic: Traffic) -> None:
     traffic.look(1000, 1000, WINDOW_SAMPLES, slow=1000)
     assert traffic.look(100, 0, WINDOW_SAMPLES) == OFF
 
@@ -276,7 +276,7 @@ def test_it_is_looked_at_once_in_an_interval(world: World) -> None:
     assert world.told == [""]
 
 
-def test_one_that_is_switched_on_again_is_told_its_link(world: World) -> None:
+def test_a_fast_path_that_is_enabled_again_gets_its_link(world: World) -> None:
     world.look(1, 1)
     Path(fast_path.FAST_PATH_RULES_FILE).unlink()
     world.look(1, 1)
@@ -315,14 +315,14 @@ def test_counters_that_cannot_be_read_change_nothing(world: World, monkeypatch: 
     assert world.told == [""]
 
 
-def test_rules_that_were_loaded_anew_are_noticed_though_the_filters_count_on(shared_link: World) -> None:
+def test_reloaded_rules_are_noticed_although_the_filters_keep_counting(shared_link: World) -> None:
     before = fast_path.read_counters("ens6")
     shared_link.own = {"own_in": 0, "own_out": 0}
     assert fast_path.read_counters("ens6").was_reset(before)
 
 
 @pytest.mark.parametrize("place", [INGRESS, EGRESS])
-def test_a_filter_that_was_made_anew_is_noticed(shared_link: World, place: int) -> None:
+def test_a_recreated_filter_is_noticed(shared_link: World, place: int) -> None:
     before = fast_path.read_counters("ens6")
     shared_link.seen[place] = 0
     assert fast_path.read_counters("ens6").was_reset(before)
@@ -335,7 +335,7 @@ def test_rules_that_cannot_be_read_have_not_changed(monkeypatch: pytest.MonkeyPa
     assert [rules.have_changed(number * RULES_SECONDS) for number in range(3)] == [False, False, True]
 
 
-def test_a_router_that_takes_long_is_not_told_anything_else(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_slow_router_command_gets_no_second_request(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     thread = Mock()  # it never ends
     monkeypatch.setattr("evernat.util.background.threading", Mock(Thread=thread))
     for _unused in range(2 * WINDOW_SAMPLES):

@@ -56,7 +56,7 @@ def test_clients_that_ask_without_an_answer_are_noticed_after_ten_seconds() -> N
         pytest.param([(90, 0), None, (95, 0), (99, 0)], id="the rules were gone for a moment"),
     ],
 )
-def test_what_is_no_reason_to_ask(readings: list[tuple[int, int] | None]) -> None:
+def test_conditions_that_start_no_trace(readings: list[tuple[int, int] | None]) -> None:
     assert times(*readings, every=forwarding.INTERVAL_SECONDS) == []
 
 
@@ -96,7 +96,7 @@ def world(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, log: Recorder) -> Wor
 FOUND = ["not-forwarding: a chain drops them", "remove it"]
 
 
-def test_an_obstacle_is_told_while_it_is_there(world: World, log: Recorder) -> None:
+def test_an_obstacle_is_reported_while_it_lasts(world: World, log: Recorder) -> None:
     assert (world.run(120), world.traces) == ([], 0)
     world.works, world.obstacle = False, FOUND
     assert world.run(45) == FOUND
@@ -107,7 +107,7 @@ def test_an_obstacle_is_told_while_it_is_there(world: World, log: Recorder) -> N
     assert log.last()["gone"] == FOUND[0]
 
 
-def test_it_is_over_where_a_trace_passes_though_nobody_asks(world: World) -> None:
+def test_a_passing_trace_clears_the_problem_without_client_traffic(world: World) -> None:
     world.works, world.obstacle = False, FOUND
     assert world.run(45) == FOUND
     world.obstacle = []
@@ -130,7 +130,7 @@ def test_it_goes_with_the_service(world: World) -> None:
     assert findings.read("eni-1", findings.NOT_FORWARDING) == []
 
 
-def test_it_is_over_where_clients_are_answered_after_the_rules_were_loaded_anew(world: World) -> None:
+def test_replies_to_clients_after_a_rule_reload_clear_the_problem(world: World) -> None:
     world.run(120)
     world.works, world.obstacle = False, FOUND
     assert world.run(45) == FOUND
@@ -145,7 +145,7 @@ def test_it_is_over_where_the_rules_count_no_more(world: World) -> None:
     assert world.run(12) == []
 
 
-def test_what_cannot_be_written_down_is_in_the_log(
+def test_a_finding_that_cannot_be_stored_is_logged(
     world: World, log: Recorder, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(findings, "write", Mock(side_effect=OSError(28, "No space left on device")))
@@ -154,7 +154,7 @@ def test_what_cannot_be_written_down_is_in_the_log(
     assert log.last()["found"] == FOUND[0]
 
 
-def test_a_standby_never_looks(world: World) -> None:
+def test_a_standby_never_checks(world: World) -> None:
     world.works, world.obstacle = False, FOUND
     assert (world.run(100, here=False), world.traces) == ([], 0)
 
@@ -297,7 +297,7 @@ def test_a_urls_server_is_asked(monkeypatch: pytest.MonkeyPatch, capsys: pytest.
 
 
 @pytest.mark.parametrize("given", ["example.com", "ftp://example.com", "--jsn", "https://a https://b"])
-def test_what_is_no_url_is_said(given: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_invalid_url_is_reported(given: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert trace.main(given.split()) == trace.UNKNOWN
     assert f"'{given}' is not a" in capsys.readouterr().err
 
@@ -305,7 +305,7 @@ def test_what_is_no_url_is_said(given: str, capsys: pytest.CaptureFixture[str]) 
 # --- who is told ------------------------------------------------------------------------------------------------------
 
 
-def test_the_active_host_tells_it_with_its_remedy() -> None:
+def test_the_active_node_reports_it_with_its_fix() -> None:
     found = seen("nat-a")
     found.not_forwarding = FOUND
     (trouble,) = troubles.find(found)
@@ -327,7 +327,7 @@ def test_a_standby_with_a_path_failure_is_reported_and_stays_a_last_resort() -> 
     assert troubles.is_ready(found, "nat-b")
 
 
-def test_the_standby_tells_it_by_what_the_monitor_said(
+def test_the_standby_reports_it_from_the_monitor_message(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(findings, "FINDINGS_FILE", str(tmp_path / "{}.{}"))
@@ -361,7 +361,9 @@ def test_one_connection_that_passes_does_not_speak_for_all(
     assert (obstacle and obstacle.text.partition(" (")[0]) == told
 
 
-def test_a_cut_in_aws_is_told_after_a_connection_that_passed(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_a_block_in_aws_is_reported_after_a_connection_that_passed(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
     monkeypatch.setattr(findings, "FINDINGS_FILE", str(tmp_path / "{}.{}"))
     settings = seen().settings
     assert settings
@@ -418,7 +420,7 @@ def test_ec2_is_asked_where_clients_get_no_answers_and_once_where_none_comes(wor
     assert ask_ec2.call_count > 2
 
 
-def test_an_obstacle_to_half_of_the_clients_is_told_until_all_are_answered(world: World) -> None:
+def test_an_obstacle_to_half_of_the_clients_is_reported_until_all_get_replies(world: World) -> None:
     def run_half(seconds: int) -> list[str]:
         for _unused in range(seconds // 2):
             for world.works in (True, False):
@@ -451,7 +453,7 @@ def test_the_counters_are_read_once_in_an_interval(world: World) -> None:
     assert count.call_count == 60 / forwarding.INTERVAL_SECONDS
 
 
-def test_a_silence_that_was_harmless_begins_anew(world: World) -> None:
+def test_a_harmless_silence_restarts_the_timer(world: World) -> None:
     world.works = False
     world.run(20)
     assert world.traces == 1

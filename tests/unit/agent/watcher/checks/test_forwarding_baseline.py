@@ -63,7 +63,7 @@ CALM: dict[str, tuple[Clients, int, int]] = {
 
 
 @pytest.mark.parametrize("name", CALM)
-def test_clients_that_are_well_cost_few_looks(name: str) -> None:
+def test_healthy_clients_cause_few_checks(name: str) -> None:
     clients, seconds, most = CALM[name]
     found = looks(clients, seconds)
     assert len(found) <= most, [f"{now / HOUR:.2f} h" for now in found]
@@ -80,7 +80,7 @@ def test_clients_that_are_well_cost_few_looks(name: str) -> None:
         pytest.param((5.0, 0.4), (5.0, 0.2), 40, id="where many servers are dead anyway"),
     ],
 )
-def test_a_cut_is_a_reason_to_look_at_once(
+def test_a_block_in_aws_causes_an_immediate_check(
     before: tuple[float, float], after: tuple[float, float], seconds: int
 ) -> None:
     def clients(now: int) -> tuple[float, float]:
@@ -96,7 +96,7 @@ def test_one_connection_without_an_answer_is_chance_and_many_after_a_pause_are_n
     assert said == [False] * 5 + [True]
 
 
-def test_rules_that_are_loaded_anew_count_from_nought() -> None:
+def test_reloaded_rules_count_from_zero() -> None:
     habit = TrafficBaseline()
     for number, (asked, answered) in enumerate([(0, 0), (900, 900), (950, 950), (20, 20), (60, 60), (100, 100)]):
         assert not habit.take(f"asked={asked} left=0 answered={answered}", number * 10.0)

@@ -12,7 +12,7 @@ import pytest
 from evernat.watcher.checks.silent_clients import ActiveClients, evaluate
 
 
-def test_who_talked_is_missed_once_nobody_begins_a_connection() -> None:
+def test_active_clients_are_missed_once_no_connection_starts() -> None:
     counts = [(5, 5), (9, 5), (9, 5), (12, 8), None]
     talkers, seen = ActiveClients(Mock(side_effect=counts), Mock(side_effect=[["first"], ["second"], [], []])), []
     for _unused in counts:

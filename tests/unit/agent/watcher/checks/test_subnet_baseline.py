@@ -19,7 +19,7 @@ def found(before: SubnetBaseline, table: dict[str, Any] | None, now: float) -> l
     return [(each.text, each.cuts_off) for each in before.evaluate(tables, [], ["rtb-ours"], 1e6 + now)]
 
 
-def test_a_subnet_that_was_led_away_is_told_for_a_day() -> None:
+def test_a_subnet_that_was_routed_away_is_reported_for_a_day() -> None:
     before = SubnetBaseline()
     assert found(before, NOWHERE, 0) == found(before, OURS, 1) == []
     text = (

@@ -51,7 +51,7 @@ def health(here: bool, rounds: str, now: float = 0.0) -> uplink.UplinkState:
         (False, "----------", uplink.UNKNOWN),  # a primary link that has no internet is not broken
     ],
 )
-def test_what_a_host_makes_of_its_rounds(here: bool, rounds: str, value: int | None) -> None:
+def test_the_path_state_that_follows_from_the_rounds(here: bool, rounds: str, value: int | None) -> None:
     assert health(here, rounds).value == value
 
 
@@ -181,7 +181,7 @@ def test_a_holder_keeps_what_answers_again_in_the_last_moment(log: Recorder) -> 
     assert not rounds.run(3)
 
 
-def test_a_holder_keeps_what_nobody_could_serve_better(log: Recorder) -> None:
+def test_the_active_node_stays_if_no_node_is_better(log: Recorder) -> None:
     rounds = Rounds(log)
     rounds.run(3)
     rounds.answered = False
@@ -202,7 +202,7 @@ def test_a_fault_of_ours_leaves_no_standby_good(log: Recorder) -> None:
 
 
 @pytest.mark.parametrize("here", [True, False])
-def test_targets_that_never_answer_are_told_once_and_move_nothing(log: Recorder, here: bool) -> None:
+def test_targets_that_never_respond_are_reported_once_and_move_nothing(log: Recorder, here: bool) -> None:
     rounds = Rounds(log)
     rounds.answered = False
     assert not rounds.run(50, here)
@@ -213,7 +213,7 @@ def test_targets_that_never_answer_are_told_once_and_move_nothing(log: Recorder,
     ]
 
 
-def test_they_are_told_again_where_the_interface_went(log: Recorder) -> None:
+def test_they_are_reported_again_on_the_new_active_node(log: Recorder) -> None:
     rounds = Rounds(log)
     rounds.answered = False
     rounds.run(20, here=True)
@@ -224,7 +224,7 @@ def test_they_are_told_again_where_the_interface_went(log: Recorder) -> None:
     ]
 
 
-def test_while_the_own_attribute_may_still_be_good_nobody_is_asked(log: Recorder) -> None:
+def test_the_peer_is_not_queried_while_the_own_attribute_may_still_be_good(log: Recorder) -> None:
     """The standby checks nothing until it sees the failure."""
     rounds = Rounds(log)
     rounds.run(3)
@@ -243,7 +243,7 @@ def test_a_round_that_was_asked_elsewhere_does_not_count(log: Recorder) -> None:
     assert rounds.attribute.settled is None
 
 
-def test_rounds_that_hang_hold_up_nobody(log: Recorder) -> None:
+def test_hung_rounds_do_not_block_the_watcher(log: Recorder) -> None:
     def hang(here: bool) -> bool:
         time.sleep(30)
         return True
@@ -357,7 +357,7 @@ def test_the_heartbeat_carries_all_three_attributes(tmp_path: Any) -> None:
     assert (beat.value, beat.replica, beat.path) == (1, None, 2)
 
 
-def test_what_was_known_of_the_other_path_is_forgotten_when_the_interface_comes() -> None:
+def test_the_state_of_the_other_path_is_forgotten_when_the_eni_arrives() -> None:
     made = uplink.UplinkState(0.0)
     made.place(False, 0.0)
     for answered in [True] + [False] * 9:

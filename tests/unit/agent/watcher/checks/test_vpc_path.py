@@ -44,7 +44,7 @@ def told(**answers: Any) -> list[str]:
     return drift.reasons(account_of(**answers).find())
 
 
-def test_a_sound_pair_has_none() -> None:
+def test_a_healthy_cluster_has_no_problems() -> None:
     assert told() == []
     assert account_of().scan().lacking == ""
     assert account_of(DescribeVpcBlockPublicAccessExclusions=ApiError("UnauthorizedOperation")).scan().lacking == ""
@@ -89,7 +89,7 @@ CUTS: dict[str, tuple[dict[str, Any], str]] = {
 
 
 @pytest.mark.parametrize("name", CUTS)
-def test_each_cut_is_told_as_one(name: str) -> None:
+def test_each_block_is_reported_as_one(name: str) -> None:
     answers, words = CUTS[name]
     reasons = [reason for reason in told(**answers) if words in reason]
     assert [reports.cuts_off(reason) for reason in reasons] == [True], told(**answers)
@@ -105,7 +105,7 @@ def test_each_cut_is_told_as_one(name: str) -> None:
         ),
     ],
 )
-def test_what_cuts_nobody_off_is_drift(answers: dict[str, Any], words: str) -> None:
+def test_a_difference_that_blocks_no_client_is_drift(answers: dict[str, Any], words: str) -> None:
     (reason,) = told(**answers)
     assert words in reason
     assert not reports.cuts_off(reason)
@@ -132,7 +132,7 @@ COROSYNC = "<item><ipProtocol>udp</ipProtocol><fromPort>5405</fromPort><toPort>5
         ([], "blocks Corosync (UDP 5405) and echo requests (ICMP) from the other node"),
     ],
 )
-def test_what_the_hosts_need_of_each_other(rules: list[str], words: str) -> None:
+def test_the_traffic_that_the_nodes_need_between_them(rules: list[str], words: str) -> None:
     account = account_of(DescribeSecurityGroups=of_hosts(*rules))
     account._path_check.host = lambda: PrimaryInterface(["sg-9"], ["10.0.1.11"])
     reasons = drift.reasons(account.find())
@@ -148,7 +148,7 @@ def test_ec2_is_asked_for_the_groups_of_the_interface_and_of_the_host() -> None:
     assert [*asked.values()][1:] == ["group-id", "sg-1", "sg-2", "sg-9"]
 
 
-def test_what_the_hosts_group_lets_in_does_not_count_for_the_interface() -> None:
+def test_the_rules_of_the_instances_group_do_not_count_for_the_nat_eni() -> None:
     shown = of_hosts(permission("-1", EVERYONE)).replace(LET_IN + UNTRACKED, "")
     account = account_of(DescribeSecurityGroups=shown)
     account._path_check.host = lambda: PrimaryInterface(["sg-9"], ["10.0.1.11"])
@@ -232,7 +232,7 @@ def test_clients_in_an_office_need_a_route_back() -> None:
 
 
 @pytest.mark.parametrize(("pair", "is_told"), [("nat", True), ("other", False)])
-def test_a_further_route_to_the_other_host_is_told(pair: str, is_told: bool) -> None:
+def test_an_extra_route_to_the_peer_is_reported(pair: str, is_told: bool) -> None:
     """Whoever is root there could listen. A firewall of the user's own may have such routes."""
 
     def interface(name: str, pair: str) -> str:
@@ -268,7 +268,7 @@ def test_a_firewall_before_the_pair_is_no_cut() -> None:
     assert told(DescribeRouteTables=tables(public=route("eni-7", state="blackhole"))) != []
 
 
-def test_flows_that_nobody_wants_untracked_are_fine() -> None:
+def test_tracked_flows_are_fine_unless_untracked_ones_are_configured() -> None:
     assert told(DescribeSecurityGroups=groups(LET_IN, ECHO)) == []
 
 
@@ -295,7 +295,7 @@ def test_an_ec2_that_throttles_is_no_finding() -> None:
     assert "RequestLimitExceeded" in outcome.trouble
 
 
-def test_who_has_to_put_it_right() -> None:
+def test_a_finding_names_the_tool_or_person_that_must_fix_it() -> None:
     for name, (answers, _words) in CUTS.items():
         is_sites = "group" in name or "may leave" in name or "clients' route" in name
         assert {reports.needs_manual_fix(reason) for reason in told(**answers)} == {not is_sites}, name
@@ -321,7 +321,7 @@ def test_a_subnet_that_was_always_closed_is_meant_so() -> None:
     assert "acl-2 of subnet-2" in text
 
 
-def test_a_subnet_that_is_closed_now_is_told_for_a_day() -> None:
+def test_a_newly_blocked_subnet_is_reported_for_a_day() -> None:
     before = SubnetBaseline()
     assert look(before, 0.0, route(ENI)) == []
     assert "acl-3 of subnet-3" in look(before, 90.0, route(ENI), ("subnet-3",))[0]
@@ -368,7 +368,7 @@ def silent(*out: str) -> list[str]:
     return found[2]
 
 
-def test_silent_clients_whose_own_groups_let_nothing_out_are_told() -> None:
+def test_silent_clients_whose_own_groups_block_all_egress_are_reported() -> None:
     for rules in ([], [permission("-1", "<ipRanges><item><cidrIp>10.0.0.0/16</cidrIp></item></ipRanges>")]):
         (reason,) = silent(*rules)
         assert "their own security groups allow no traffic to the internet: sg-app" in reason

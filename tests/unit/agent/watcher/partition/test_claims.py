@@ -123,7 +123,7 @@ def test_a_settled_cluster_is_checked_once_when_the_watcher_starts(world: World)
     assert world.asked == ["sure"]
 
 
-def test_who_serves_says_so_as_soon_as_the_other_host_is_silent(world: World) -> None:
+def test_the_active_node_claims_as_soon_as_its_peer_is_silent(world: World) -> None:
     world.rounds(1, here=True, host_answers=True)
     world.rounds(SILENT_SECONDS, here=True)
     assert world.claimed == []
@@ -142,7 +142,7 @@ def test_who_serves_says_so_as_soon_as_the_other_host_is_silent(world: World) ->
     assert world.claimed[-1] == CLAIM_SECONDS
 
 
-def test_the_first_claim_is_short_however_long_the_hosts_have_heard_each_other(world: World) -> None:
+def test_the_first_claim_is_short_however_long_the_nodes_were_connected(world: World) -> None:
     world.rounds(600, here=True, host_answers=True)
     world.rounds(1, here=True)
     assert world.claimed == [CLAIM_SECONDS]
@@ -157,7 +157,7 @@ def test_a_claim_that_ec2_refuses_is_made_again_before_the_other_host_asks(world
     assert world.asked == ["sure", "claim", "claim"]
 
 
-def test_who_does_not_serve_asks_before_it_may_take_over(world: World) -> None:
+def test_the_standby_queries_ec2_before_it_may_take_over(world: World) -> None:
     world.rounds(FIRST_QUERY_SECONDS, here=False)
     assert world.claims.is_claimed()
     world.rounds(0.3, here=False)
@@ -173,7 +173,7 @@ def test_in_a_long_cut_ec2_is_asked_less_often(world: World) -> None:
     assert 600 / MAX_QUERY_SECONDS <= len(world.asked) <= 600 / MAX_QUERY_SECONDS + 30
 
 
-def test_what_is_claimed_is_asked_for_again_when_the_claim_ends(world: World) -> None:
+def test_a_claimed_address_is_queried_again_when_the_claim_expires(world: World) -> None:
     world.others = 60
     world.rounds(59, here=False)
     assert world.asked == ["others"]
@@ -224,7 +224,7 @@ def test_the_end_of_a_claim_is_noticed_at_once(world: World, monkeypatch: pytest
     assert 0 <= world.time - end <= 1.3
 
 
-def test_where_ec2_has_trouble_one_answer_says_too_little(world: World) -> None:
+def test_one_response_is_not_enough_while_ec2_has_errors(world: World) -> None:
     """The same trouble may hold up the other host's claim."""
     world.answers = False
     world.rounds(FIRST_QUERY_SECONDS + 0.2, here=False)
@@ -294,7 +294,7 @@ def test_an_elastic_ip_that_returned_unnoticed_is_claimed_before_the_peer_checks
     assert world.claimed == [CLAIM_SECONDS]
 
 
-def test_what_comes_back_in_a_silence_is_claimed_at_once(world: World) -> None:
+def test_an_address_that_returns_during_a_partition_is_claimed_at_once(world: World) -> None:
     world.rounds(1, here=True, host_answers=True)
     world.lost = True
     world.rounds(1, here=True, answers=True, host_answers=True)
@@ -338,7 +338,7 @@ def test_a_claim_that_did_not_reach_ec2_is_made_again_at_the_next_silence(world:
     assert world.claimed == [CLAIM_SECONDS] * 2
 
 
-def test_what_ec2_does_not_say_is_not_known(world: World, log: Recorder) -> None:
+def test_without_a_response_from_ec2_the_state_is_unknown(world: World, log: Recorder) -> None:
     world.answers = False
     world.rounds(10, here=False)
     assert world.claims.is_claimed()
@@ -353,7 +353,7 @@ def test_a_host_learns_that_it_has_lost_it(world: World) -> None:
     assert not world.rounds(0.2, here=False, answers=True, host_answers=True)
 
 
-def test_what_somebody_has_given_to_the_other_host_is_lost(world: World) -> None:
+def test_an_address_that_an_operator_has_given_to_the_peer_is_lost(world: World) -> None:
     """The hosts hear each other, and only the slow check has seen that the Elastic IP is gone."""
     world.lost = True
     assert world.rounds(2, here=True, host_answers=True, missed=True)
@@ -367,13 +367,13 @@ def test_an_elastic_ip_that_comes_back_is_not_lost(world: World) -> None:
     assert not world.rounds(2.2, here=True, host_answers=True)
 
 
-def test_hosts_that_hear_each_other_do_not_press_an_ec2_that_is_away(world: World) -> None:
+def test_connected_nodes_do_not_keep_calling_an_unavailable_ec2(world: World) -> None:
     world.answers = False
     world.rounds(300, here=True, host_answers=True, missed=True)
     assert len(world.asked) <= 300 / MAX_PASS_SECONDS + 8
 
 
-def test_what_leads_to_nobody_is_not_lost(world: World) -> None:
+def test_an_unassociated_address_is_not_lost(world: World) -> None:
     assert not world.rounds(300, here=True, host_answers=True, missed=True)
     assert set(world.asked) == {"sure"}
     assert len(world.asked) <= 5 + 300 / DRIFT_PASS_SECONDS
@@ -385,7 +385,7 @@ def test_lasting_drift_does_not_hide_a_later_move_to_the_peer(world: World) -> N
     assert world.rounds(DRIFT_PASS_SECONDS + 1, here=True, host_answers=True, missed=True)
 
 
-def test_who_comes_back_and_is_not_alone_gives_way_at_once(world: World) -> None:
+def test_a_node_that_returns_and_has_a_peer_yields_at_once(world: World) -> None:
     """The hosts' clusters join before EC2 has answered, and one of the two is stopped then."""
     world.answers = False
     assert not world.rounds(20, here=True)
@@ -395,13 +395,13 @@ def test_who_comes_back_and_is_not_alone_gives_way_at_once(world: World) -> None
     assert not world.rounds(3, here=True, answers=True, host_answers=True)  # it is the other one that has lost it
 
 
-def test_who_has_taken_over_does_not_give_way(world: World) -> None:
+def test_a_node_that_has_taken_over_does_not_yield(world: World) -> None:
     world.rounds(5, here=False)
     assert not world.rounds(20, here=True)
     assert not world.rounds(5, here=True, answers=True, host_answers=True)
 
 
-def test_who_has_only_just_taken_over_does_not_give_way(world: World) -> None:
+def test_a_node_that_has_only_just_taken_over_does_not_yield(world: World) -> None:
     """The other host is back before EC2 was asked again. Both gave way, and the clients had no NAT for 6 s."""
     world.rounds(4, here=False)
     world.answers = False
@@ -409,7 +409,7 @@ def test_who_has_only_just_taken_over_does_not_give_way(world: World) -> None:
     assert not any(world.rounds(0.1, here=True, answers=True, host_answers=True) for _unused in range(50))
 
 
-def test_who_has_taken_over_claims_it_at_once(world: World) -> None:
+def test_a_node_that_has_taken_over_claims_at_once(world: World) -> None:
     """The lost host may come back, and be cut off from this one still."""
     world.rounds(4, here=False)
     world.rounds(0.1, here=True)
@@ -443,20 +443,20 @@ def test_a_claim_that_is_on_its_way_serves_the_next_silence_too(world: World) ->
     assert world.claimed == [CLAIM_SECONDS]
 
 
-def test_who_stood_still_in_a_silence_believes_no_old_answer(world: World) -> None:
+def test_a_node_that_paused_during_a_partition_trusts_no_stale_response(world: World) -> None:
     world.rounds(1, here=True, host_answers=True)
     world.time += 8
     world.rounds(1, here=True)
     assert world.asked == ["sure", "doubt", "claim"]
 
 
-def test_who_comes_back_and_serves_alone_goes_on(world: World) -> None:
+def test_a_node_that_returns_and_is_the_only_active_one_continues(world: World) -> None:
     world.answers = False
     world.rounds(20, here=True)
     assert not world.rounds(20, here=True, host_answers=True)
 
 
-def test_who_stood_still_gives_way_at_once(world: World) -> None:
+def test_a_node_that_paused_yields_at_once(world: World) -> None:
     assert not world.rounds(5, here=True, host_answers=True)
     world.time += 8
     world.lost = True
@@ -464,7 +464,7 @@ def test_who_stood_still_gives_way_at_once(world: World) -> None:
     assert world.rounds(5, here=True, answers=True, host_answers=True)
 
 
-def test_who_stood_still_and_is_alone_asks_who_has_it(world: World) -> None:
+def test_a_node_that_paused_and_is_alone_queries_the_association(world: World) -> None:
     """Otherwise the node would give way when a switchover begins."""
     assert not world.rounds(5, here=True, host_answers=True)
     world.time += 2
@@ -483,7 +483,7 @@ def test_a_claim_that_holds_leaves_no_doubt(world: World, heard: float, missed: 
     assert not world.rounds(0.1, here=True, answers=True, host_answers=True)
 
 
-def test_who_has_let_it_go_and_takes_it_back_has_not_lost_it(world: World) -> None:
+def test_a_node_that_released_the_address_and_takes_it_back_has_not_lost_it(world: World) -> None:
     """The new host lost its power as a planned move ended. The old one took over, and stopped again at once."""
     world.rounds(1, here=True, host_answers=True)
     world.lost = True
@@ -502,7 +502,7 @@ def test_a_start_asks_for_itself(world: World) -> None:
     assert len(world.asked) == asked
 
 
-def test_who_doubts_is_not_sure_before_ec2_has_said_so(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_node_in_doubt_waits_for_ec2s_confirmation(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     """EC2 takes its claim, and does not tell who has the Elastic IP."""
 
     def fails(*_arguments: bool) -> bool:
@@ -521,7 +521,7 @@ def test_a_start_that_is_under_way_has_lost_nothing(world: World) -> None:
     assert not world.rounds(10, here=True, answers=True, host_answers=True)
 
 
-def test_what_ec2_says_counts_where_both_are_silent() -> None:
+def test_ec2_decides_if_both_nodes_are_silent() -> None:
     patience = ProbeThresholds(3, 12)
 
     def verdict(lease: str = "", **observed: Any) -> tuple[int, str]:
@@ -614,13 +614,13 @@ def test_ownership_is_unconfirmed_if_the_watcher_starts_in_a_partition(world: Wo
     assert world.rounds(0.1, here=True, answers=True, host_answers=True)
 
 
-def test_who_doubts_does_not_give_way_during_its_own_start(world: World) -> None:
+def test_a_node_in_doubt_does_not_yield_during_its_own_start(world: World) -> None:
     world.answers, world.starting = False, True
     world.rounds(5, here=True)
     assert not world.rounds(1, here=True, answers=True, host_answers=True)
 
 
-def test_who_does_not_serve_has_lost_nothing(world: World) -> None:
+def test_a_standby_has_lost_nothing(world: World) -> None:
     world.lost = True
     assert not world.rounds(60, here=False, answers=True, host_answers=True, missed=True)
     assert world.asked == []
@@ -635,7 +635,7 @@ def test_where_both_serve_ec2_is_asked_at_once_and_then_now_and_then(world: Worl
     assert world.asked == ["doubt"] * 3
 
 
-def test_who_serves_alone_again_has_lost_nothing(world: World) -> None:
+def test_a_node_that_is_the_only_active_one_again_has_lost_nothing(world: World) -> None:
     """A planned move has failed, and the new host has given up."""
     world.rounds(1, here=True, host_answers=True)
     world.lost = True
@@ -644,7 +644,7 @@ def test_who_serves_alone_again_has_lost_nothing(world: World) -> None:
     assert not world.rounds(MIN_QUERY_SECONDS, here=True, host_answers=True)
 
 
-def test_who_has_lost_it_in_a_silence_asks_now_and_then_and_believes_no_old_answer(world: World) -> None:
+def test_a_node_that_lost_the_address_in_a_partition_polls_and_trusts_no_stale_response(world: World) -> None:
     world.rounds(1, here=True, host_answers=True)
     world.lost = True
     world.rounds(1, here=True, answers=True, host_answers=True)
@@ -660,7 +660,7 @@ def test_the_end_of_a_claim_is_one_call(world: World) -> None:
     assert world.claimed == [CLAIM_SECONDS, 0.0]
 
 
-def test_who_takes_it_back_claims_it_anew(world: World) -> None:
+def test_a_node_that_takes_the_address_back_claims_it_again(world: World) -> None:
     world.rounds(1, here=True, host_answers=True)
     world.rounds(0.5, here=True)
     world.rounds(3.2, here=False, answers=True, host_answers=True)
@@ -687,7 +687,7 @@ def test_only_the_first_error_of_a_silence_makes_a_host_ask_again(world: World) 
 
 
 @pytest.mark.parametrize("here", [True, False])
-def test_that_nobody_claimed_it_in_an_earlier_silence_allows_no_takeover(world: World, here: bool) -> None:
+def test_a_missing_claim_in_an_earlier_partition_allows_no_failover(world: World, here: bool) -> None:
     world.rounds(3, here=False)
     assert not world.claims.is_claimed()
     world.lost = True
@@ -709,7 +709,7 @@ def test_where_ec2_has_trouble_a_claim_that_has_ended_is_asked_for_thrice(world:
     assert len(world.asked) == 3
 
 
-def test_who_has_stopped_in_a_silence_gives_the_other_host_time_to_claim(world: World) -> None:
+def test_a_node_that_stopped_in_a_partition_gives_its_peer_time_to_claim(world: World) -> None:
     world.rounds(3, here=True)
     world.rounds(FIRST_QUERY_SECONDS - 0.1, here=False)
     assert "others" not in world.asked

@@ -70,7 +70,7 @@ def test_nothing_is_shared_with_a_host_that_served_only_before(host: Host) -> No
     assert host.done == []
 
 
-def test_what_went_wrong_is_told_once(host: Host) -> None:
+def test_an_error_is_logged_once(host: Host) -> None:
     host.problem = "no table"
     host.see(True, True, 5)
     assert host.told == ["no table"]

@@ -100,14 +100,14 @@ def test_hosts_that_are_one_cluster_again_leave_it_to_pacemaker() -> None:
     assert not rig.rounds(3)
 
 
-def test_what_nobody_has_is_free_soon() -> None:
+def test_an_unattached_eni_is_free_soon() -> None:
     rig = Rig()
     assert rig.rounds(60)
     rig.sees = UNATTACHED
     assert not rig.rounds(10 + DETACHED_SECONDS + 2)
 
 
-def test_ec2_is_asked_often_for_as_long_as_nobody_has_it() -> None:
+def test_ec2_is_polled_often_while_the_eni_is_unattached() -> None:
     rig = Rig()
     assert rig.rounds(8)
     rig.sees = UNATTACHED
@@ -151,7 +151,7 @@ def test_a_host_that_stood_still_as_it_was_taken_knows_of_no_cut() -> None:
 
 
 @pytest.mark.parametrize("sees", [OSError("no way"), ValueError("garbage"), ATTACHED_HERE])
-def test_what_says_nothing_ends_nothing(sees: Any) -> None:
+def test_an_inconclusive_response_ends_no_hold_off(sees: Any) -> None:
     assert Rig(sees).rounds(60)
     assert Rig(sees, age=8.0).rounds(5)
 
@@ -173,7 +173,7 @@ def test_another_daemon_goes_on_with_it_once() -> None:
     assert not rig.rounds(1), "this time there was a stop"
 
 
-def test_it_is_told_once() -> None:
+def test_the_hold_off_is_logged_once() -> None:
     rig = Rig()
     rig.rounds(60)
     warnings = [fields["reason"] for level, fields in rig.log.lines if level == "warning"]
@@ -181,7 +181,7 @@ def test_it_is_told_once() -> None:
 
 
 @pytest.mark.parametrize("host_answers", [False, True])
-def test_the_judge_leaves_it_there_whatever_the_host_itself_answers(host_answers: bool) -> None:
+def test_the_hold_off_applies_whatever_the_peer_itself_answers(host_answers: bool) -> None:
     seen = Observations(False, 99, host_answers)
     seen.is_partitioned = True
     verdict = decide(seen, ProbeThresholds(3, 12), lambda: True)
@@ -209,7 +209,7 @@ STATUS = """<DescribeInstanceStatusResponse xmlns="http://ec2.amazonaws.com/doc/
         ("terminated", "not-applicable", "not-applicable", PEER_STOPPED),
     ],
 )
-def test_what_an_instances_status_means(state: str, system: str, instance: str, meaning: str) -> None:
+def test_the_meaning_of_an_instances_status(state: str, system: str, instance: str, meaning: str) -> None:
     answer = ElementTree.fromstring(STATUS.format(state=state, system=system, instance=instance))
     assert eni_witness.read_state(answer) == meaning
 
@@ -243,13 +243,13 @@ class FakeEc2:
         (OTHERS_ID, ApiError(UNAUTHORIZED_CODE, "not authorized"), PEER_RUNNING),
     ],
 )
-def test_who_has_the_interface(holder: str, status: Any, who: str) -> None:
+def test_the_holder_of_the_eni(holder: str, status: Any, who: str) -> None:
     client: Any = FakeEc2(holder, status)
     assert eni_witness.observe(client, "eni-1", OURS_ID).who == who
 
 
 @pytest.mark.parametrize(("sees", "warnings"), [(PEER_RUNNING, [0, 1, 2]), (ATTACHED_HERE, [0, 0, 0])])
-def test_each_cut_is_told_once_corosync_knows_of_it(sees: str, warnings: list[int]) -> None:
+def test_each_partition_is_logged_once_corosync_has_detected_it(sees: str, warnings: list[int]) -> None:
     rig, told = Rig(sees), []
     for seconds, here in ((2, False), (60, False), (1, True), (60, False)):
         rig.lost_at = rig.at if here else rig.lost_at
@@ -279,7 +279,7 @@ def cut_again(rig: Rig) -> None:
 
 
 @pytest.mark.parametrize(("heard", "seconds"), [(True, 600), (False, 3600)])
-def test_it_is_left_for_an_hour_at_most_and_hosts_that_heard_each_other_begin_anew(heard: bool, seconds: int) -> None:
+def test_the_hold_off_lasts_an_hour_at_most_and_restarts_after_the_nodes_reconnect(heard: bool, seconds: int) -> None:
     rig = Rig()
     for _unused in range(5):
         cut_again(rig)
@@ -289,7 +289,7 @@ def test_it_is_left_for_an_hour_at_most_and_hosts_that_heard_each_other_begin_an
     assert [rig.rounds(1), rig.rounds(2)] == [True, False]
 
 
-def test_a_cut_that_is_over_keeps_nobody_from_replacing_a_host_that_fails_aws_checks() -> None:
+def test_a_past_partition_does_not_delay_the_failover_from_an_impaired_instance() -> None:
     rig = Rig()
     rig.rounds(2, answers=True)
     rig.sees = PEER_IMPAIRED
@@ -297,7 +297,7 @@ def test_a_cut_that_is_over_keeps_nobody_from_replacing_a_host_that_fails_aws_ch
     assert not rig.rounds(1)
 
 
-def test_moments_in_which_nobody_has_it_do_not_add_up() -> None:
+def test_separate_unattached_periods_do_not_add_up() -> None:
     rig = Rig()
     for rig.sees in (UNATTACHED, PEER_RUNNING, UNATTACHED):
         assert rig.rounds(3)

@@ -222,7 +222,7 @@ def test_a_role_that_may_not_be_read_is_not_taken_for_a_missing_one() -> None:
         iam.role("nat")
 
 
-def test_who_asks_for_the_latest_records_gets_no_further_pages() -> None:
+def test_a_request_for_the_latest_records_gets_no_further_pages() -> None:
     boto = mock.Mock()
     boto.describe_scaling_activities.side_effect = [{"Activities": ["latest"], "NextToken": "more"}]
     assert make(boto)[0].request("describe_scaling_activities", MaxRecords=1)["Activities"] == ["latest"]

@@ -101,7 +101,7 @@ def both() -> Plan:
     return (yield from concurrently([host("a"), host("b")]))
 
 
-def test_plans_go_side_by_side_and_each_text_is_told_once() -> None:
+def test_plans_run_concurrently_and_each_message_is_reported_once() -> None:
     boto = Boto()
     steps, ids, _seconds = taken(boto, both())
     assert (steps, ids) == (["start a", "start b"], ["i-a", "i-b"])
@@ -109,7 +109,7 @@ def test_plans_go_side_by_side_and_each_text_is_told_once() -> None:
     assert taken(boto, labeled("start all", both()))[:2] == (["start all"], ["i-a", "i-b"])
 
 
-def test_what_would_be_done_is_told_without_a_call() -> None:
+def test_a_preview_lists_the_steps_without_a_call() -> None:
     assert preview(one(start("a"))) == ["start a"]
 
 
@@ -154,7 +154,7 @@ def test_a_missing_right_is_named_at_once() -> None:
     }
 
 
-def test_the_last_answer_counts_if_nobody_is_told_what_is_waited_for() -> None:
+def test_the_last_response_counts_if_the_wait_has_no_description() -> None:
     boto = Boto()
     asked = query("describe_addresses", {}, until=lambda answer: bool(answer["Addresses"]), seconds=10)
     _steps, answer, seconds = taken(boto, one(asked))
@@ -191,7 +191,7 @@ def test_an_expired_wait_reports_its_own_reason_when_aws_is_slow(step: Step, mes
         (refusal("ValidationError", "You are not authorized to use launch template: lt-1"), Denied),
     ],
 )
-def test_what_does_not_pass_by_itself_is_not_asked_again(error: Exception, kind: type[Refused]) -> None:
+def test_a_permanent_error_is_not_retried(error: Exception, kind: type[Refused]) -> None:
     boto = Boto()
     boto.prepared["run_instances"] = [error]
     with pytest.raises(Refused) as caught:

@@ -142,7 +142,7 @@ def test_another_launch_is_refused_if_ec2_has_no_instance_left() -> None:
         execute(launch_with_fallback(step), {"ec2": Ec2(lambda cap: boto, VirtualClock(), 2000)})
 
 
-def test_the_module_has_check_mode_hides_the_user_data_and_tells_a_refusal() -> None:
+def test_the_module_has_check_mode_hides_the_user_data_and_reports_a_refusal() -> None:
     boto = Boto()
     boto.prepared["run_instances"] = [refusal("Unsupported")]
     with mock.patch(f"{Ec2.__module__}.AnsibleAWSModule") as made:

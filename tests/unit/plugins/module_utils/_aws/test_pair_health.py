@@ -167,7 +167,7 @@ def test_each_trouble_has_its_kind_and_words(name: str) -> None:
     assert [each["kind"] for each in found if words in each["text"]] == [kind], found
 
 
-def test_each_trouble_of_the_interface_is_told_once() -> None:
+def test_each_problem_of_the_eni_is_reported_once() -> None:
     seen = {**SEEN, "interfaces": [{**each, "SourceDestCheck": True} for each in reversed(SEEN["interfaces"])]}
     found = pair_health.find({**PAIR, "source_dest_check": True, "delete_on_termination": True}, seen, {})
     assert [each["kind"] for each in found] == ["cut-off", "drift", "cut-off"]
@@ -241,7 +241,7 @@ def interface(eni_id: str, holder: str, elastic_ip: str = "", is_checked: bool =
     [([], ["drift"]), ([interface("eni-2", "i-b", is_checked=True)], ["cut-off", "cut-off"])],
     ids=["one zone", "two zones"],
 )
-def test_a_pair_is_told_with_its_own_hosts_and_routes(others: list[Any], kinds: list[str]) -> None:
+def test_a_cluster_is_returned_with_its_own_instances_and_routes(others: list[Any], kinds: list[str]) -> None:
     """The clients of rtb-2 are led to a NAT gateway."""
     interfaces = next(iter(pair_info.by_pair([interface(ENI, "i-a", "eipalloc-1"), *others]).values()))
     instances = [instance("i-b"), instance("i-a"), instance("i-old", "terminated"), instance("i-c", pair="other")]

@@ -157,7 +157,7 @@ def test_force_at_once_for_a_dead_holder() -> None:
     assert forces(model) == [True]
 
 
-def test_never_forced_ends_at_the_deadline_and_says_what_is_stuck() -> None:
+def test_without_force_it_ends_at_the_deadline_and_reports_what_is_stuck() -> None:
     model, clock = Model(stuck=True), VirtualClock()
     with pytest.raises(MoveError) as caught:
         run(model, clock=clock, seconds=30, force="never")
@@ -172,7 +172,7 @@ def test_never_forced_ends_at_the_deadline_and_says_what_is_stuck() -> None:
     )
 
 
-def test_the_grace_of_a_detach_begun_by_somebody_else_is_counted_from_its_first_sight() -> None:
+def test_the_grace_of_an_external_detach_counts_from_its_first_observation() -> None:
     model, clock = Model(stuck=True), VirtualClock()
     model.detach(clock.now(), "eni-attach-1", force=False)
     assert run(model, clock=clock, detach_grace=4).phases["detach"] > 4
@@ -217,7 +217,7 @@ def test_a_lost_attach_and_an_old_read_are_success_too() -> None:
 @pytest.mark.parametrize(
     "answer", [error(FULL), error("InvalidParameterValue", "has an interface attached at device index '1'")]
 )
-def test_what_a_lost_attach_of_our_own_fills_is_no_failure(options: dict[str, Any], answer: Fate) -> None:
+def test_a_slot_filled_by_our_own_lost_attach_is_no_failure(options: dict[str, Any], answer: Fate) -> None:
     faults = Faults(attach=[LOST, answer], describe=[Fate(), Fate(age=4)])
     assert run(Model(holder=None, fate=faults), **options).interface.holder == B
 
@@ -364,7 +364,7 @@ def test_a_holder_newer_than_the_callers_own_read_is_left_alone(holder: Optional
     assert caught.value.last_seen.holder == C
 
 
-def test_what_somebody_else_did_for_us_is_success() -> None:
+def test_an_external_attach_to_the_target_is_a_success() -> None:
     clock, model = VirtualClock(), Model()
 
     def fate(caller: str, action: str) -> Fate:
@@ -455,7 +455,7 @@ def test_without_wait_the_last_step_is_only_begun(instance_id: Optional[str]) ->
         "OperationNotPermitted",
     ],
 )
-def test_what_no_retry_cures_fails_at_once_and_names_the_call(action: str, code: str) -> None:
+def test_a_permanent_error_fails_at_once_and_names_the_call(action: str, code: str) -> None:
     clock = VirtualClock()
     model = Model(detach_delay=0, fate=Faults(**{action: [error(code, "no")] * 9}))
     with pytest.raises(MoveError) as caught:
@@ -587,7 +587,7 @@ def test_a_holder_that_is_back_while_ec2_throttles_keeps_it() -> None:
     assert model.interface.holder == A
 
 
-def test_a_read_does_not_hold_for_ever() -> None:
+def test_a_read_expires() -> None:
     model = Model(fate=Faults(detach=[THROTTLED] * 90))
     run(model)
     reads = [call.sent for call in model.calls if call.action == DESCRIBE]
@@ -620,7 +620,7 @@ def test_a_slow_answer_is_no_reason_for_shorter_calls() -> None:
     assert [call.result for call in model.calls].count("Timeout") == 1
 
 
-def test_events_tell_each_call_and_decision() -> None:
+def test_events_report_each_call_and_decision() -> None:
     events: list[dict[str, Any]] = []
     run(Model(fate=Faults(detach=[error("RequestLimitExceeded", "slow down")])), on_event=events.append)
     calls = [event for event in events if event["event"] == "call"]
@@ -636,7 +636,7 @@ def test_events_tell_each_call_and_decision() -> None:
     assert events[1] == {"event": "decision", "at": SOON, **told}
 
 
-def test_an_attach_before_the_first_read_is_told_too() -> None:
+def test_an_attach_before_the_first_read_is_reported_too() -> None:
     events: list[dict[str, Any]] = []
     run(Model(holder=None), on_event=events.append, is_free=True)
     state = "eni-1 is available (assumed without a read)"

@@ -133,7 +133,7 @@ def test_an_acl_that_lets_all_pass_that_the_pair_needs(entries: list[Entry]) -> 
         ),
     ],
 )
-def test_what_an_acl_keeps_back_is_named(entries: list[Entry], told: list[str]) -> None:
+def test_traffic_that_an_acl_blocks_is_named(entries: list[Entry], told: list[str]) -> None:
     assert pair(*entries) == told
 
 
@@ -208,7 +208,7 @@ ECHO = {"IpProtocol": "icmp", "FromPort": 8, "ToPort": -1, "UserIdGroupPairs": [
         ),
     ],
 )  # fmt: skip
-def test_what_the_security_groups_keep_back_is_named(groups: list[Any], told: list[tuple[str, bool]]) -> None:
+def test_traffic_that_the_security_groups_block_is_named(groups: list[Any], told: list[tuple[str, bool]]) -> None:
     assert [tuple(gap) for gap in firewalls.groups_of_interface(groups, CLIENTS)] == told
 
 

@@ -75,7 +75,7 @@ def test_further_routes_to_an_interface_are_found() -> None:
         ),
     ],
 )
-def test_what_keeps_a_nat_off_the_internet(routes: list[dict[str, Any]], said: str) -> None:
+def test_routes_that_keep_a_nat_off_the_internet(routes: list[dict[str, Any]], said: str) -> None:
     told = core_routes.internet_route_problem(routes)
     assert (told.startswith(said), bool(told)) == (True, bool(said))
 

@@ -82,7 +82,7 @@ def test_a_move(check_mode: bool) -> None:
     }
 
 
-def test_a_move_that_does_not_wait_tells_what_ec2_took_on() -> None:
+def test_a_move_that_does_not_wait_reports_what_ec2_accepted() -> None:
     """EC2 is throttled as soon as the interface is attached. Its last answer is of the time before."""
     boto = FakeBoto()
     free = {"NetworkInterfaces": [interface(ENI)]}
@@ -147,12 +147,12 @@ def test_delete_on_termination_is_put_right(check_mode: bool) -> None:
     assert result["interface"]["attachment"]["delete_on_termination"] is False
 
 
-def test_all_that_ec2_tells_of_an_attachment_is_returned() -> None:
+def test_all_attributes_of_an_attachment_are_returned() -> None:
     boto = FakeBoto(interface(ENI, attachment(B, 1, NetworkCardIndex=0)))
     assert task(boto)["interface"]["attachment"]["network_card_index"] == 0
 
 
-def test_a_delete_on_termination_that_cannot_be_set_says_that_the_move_is_done() -> None:
+def test_a_failure_to_set_delete_on_termination_reports_that_the_move_is_done() -> None:
     boto = FakeBoto()
     boto.prepared["modify_network_interface_attribute"] = [refusal("UnauthorizedOperation")]
     with pytest.raises(Failure, match=r"eni-1 is attached to i-b .*, but delete_on_termination") as caught:
@@ -231,7 +231,7 @@ def test_another_index_of_the_same_instance_is_refused() -> None:
         task(boto, device_index=2)
 
 
-def test_a_denied_look_at_the_types_limit_is_a_warning() -> None:
+def test_a_denied_read_of_the_types_limit_is_a_warning() -> None:
     boto = FakeBoto()
     boto.prepared["describe_instance_types"] = [refusal("UnauthorizedOperation")]
     module = Module(False)
@@ -267,7 +267,7 @@ def test_a_denied_read_is_a_failure(operation: str) -> None:
     assert caught.value.details["code"] == "UnauthorizedOperation"
 
 
-def test_a_failed_move_tells_what_was_done() -> None:
+def test_a_failed_move_reports_the_completed_steps() -> None:
     boto = FakeBoto()
     boto.prepared["attach_network_interface"] = [refusal("AttachmentLimitExceeded")]
     with pytest.raises(Failure, match=r"AttachNetworkInterface was refused: .*Last seen: eni-1 is available") as caught:
@@ -296,7 +296,7 @@ def test_a_holder_newer_than_the_checks_is_left_alone() -> None:
 
 
 @pytest.mark.parametrize(("params", "writes"), [({}, MOVE[1:]), ({"state": "detached", "instance_id": None}, [])])
-def test_an_interface_that_nobody_holds(params: dict[str, Any], writes: list[str]) -> None:
+def test_an_unattached_eni(params: dict[str, Any], writes: list[str]) -> None:
     boto = FakeBoto(interface(ENI))
     assert task(boto, **params)["changed"] is bool(writes)
     assert boto.writes() == writes

@@ -51,7 +51,7 @@ def host(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_what_the_cluster_writes_while_it_runs_is_the_same_revision() -> None:
+def test_runtime_changes_to_the_cib_keep_the_revision() -> None:
     for later in (
         cib(epoch=2),
         cib().replace("</nodes>", '<node id="2" uname="nat-b"/></nodes>'),
@@ -152,7 +152,7 @@ def test_the_system_is_named_as_in_the_settings(host: Path) -> None:
         ({"cibadmin": (0, cib(), "")}, ["/"], "Could not compute this node's revision: IsADirectoryError"),
     ],
 )
-def test_a_host_that_cannot_tell_all_has_no_revision(said: dict[str, Any], paths: list[str], told: str) -> None:
+def test_a_node_with_incomplete_state_has_no_revision(said: dict[str, Any], paths: list[str], told: str) -> None:
     with mock.patch.object(nat_host_revision, "files", return_value=paths):
         assert told in Module(said, check_mode=True).run(nat_host_revision)["msg"]
 

@@ -96,7 +96,7 @@ def test_unknown_ids_are_refused_before_the_first_write(params: dict[str, Any], 
     assert not boto.writes()
 
 
-def test_a_denied_write_tells_what_was_done_before() -> None:
+def test_a_denied_write_reports_the_earlier_changes() -> None:
     boto = FakeBoto()
     boto.prepared[MODIFY] = [{}, refusal("UnauthorizedOperation")]
     with pytest.raises(Failure, match="the source/dest check of eni-i-a could not be set to False") as caught:
@@ -114,7 +114,7 @@ def test_a_denied_read_is_a_failure() -> None:
     assert caught.value.details == {"code": "UnauthorizedOperation"}
 
 
-def test_a_denied_read_after_the_write_fails_the_module_and_tells_the_change() -> None:
+def test_a_denied_read_after_the_write_fails_the_module_and_reports_the_change() -> None:
     boto = FakeBoto()
     boto.prepared["describe_network_interfaces"] = [None, refusal("AuthFailure")]
     result = AwsModule(boto).run(nat_sourcedest, eni_ids=[ENI])
@@ -141,7 +141,7 @@ def test_it_is_read_back_until_it_shows() -> None:
     assert len([name for name, _parameters in boto.calls if name.startswith("describe")]) == 4
 
 
-def test_what_does_not_show_in_time_is_a_failure() -> None:
+def test_a_change_that_is_not_visible_in_time_is_a_failure() -> None:
     boto = FakeBoto()
     boto.prepared[MODIFY] = [{}]  # the first one is accepted, without effect
     with pytest.raises(Failure, match="accepted source/dest check False for eni-1, but does not show it in time"):

@@ -112,7 +112,7 @@ def test_it_reads_and_changes_its_own_things_alone() -> None:
 
 
 @pytest.mark.parametrize(("code", "seconds"), [("UnauthorizedOperation", 0), ("InvalidAllocationID.NotFound", 30)])
-def test_only_what_ec2_does_not_know_yet_is_asked_again_and_not_for_ever(code: str, seconds: int) -> None:
+def test_only_not_found_errors_are_retried_and_not_forever(code: str, seconds: int) -> None:
     ec2: Any = Ec2("associate_address", code)
     clock = VirtualClock()
     began = clock.now()

@@ -51,7 +51,7 @@ def test_no_change_is_made_that_there_is_no_time_to_watch() -> None:
     assert measured(lambda number, age: False, seconds=5.0)["n"] == 1
 
 
-def test_what_is_never_shown_is_counted_and_the_deadline_holds() -> None:
+def test_a_change_that_never_appears_is_counted_and_the_deadline_holds() -> None:
     found = measured(lambda number, age: True, seconds=45.0)
     assert found == {
         "what": "a tag",

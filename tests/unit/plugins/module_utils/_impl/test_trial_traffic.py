@@ -69,7 +69,7 @@ def test_it_waits_until_the_connections_are_old_enough_to_be_replicated() -> Non
     assert result["moment"] == pytest.approx(3.0, abs=0.01)
 
 
-def test_an_outage_is_told_once_the_connections_had_the_time_to_go_on() -> None:
+def test_an_outage_is_reported_once_the_connections_had_time_to_resume() -> None:
     result, took = told(10.0, dark=(11.0, 15.0))
     assert took == pytest.approx(15 + 4 + 5 - 10, abs=1.1)
     assert (result["outage_ms"], result["probes_lost"]) == (4001, 400)
@@ -81,7 +81,7 @@ def test_an_outage_is_told_once_the_connections_had_the_time_to_go_on() -> None:
     assert result["answers"][1][:2] == [1.0, pytest.approx(4.99)]
 
 
-def test_what_was_before_is_not_judged() -> None:
+def test_earlier_traffic_is_not_evaluated() -> None:
     result, _log = told(10.0, dark=(2.0, 6.0))
     assert (result["outage_ms"], result["probes_lost"]) == (0, 0)
 
@@ -97,7 +97,7 @@ def test_an_outage_without_an_end_has_no_length() -> None:
 
 
 @pytest.mark.parametrize(("end", "length"), [(15.0, pytest.approx(3000, abs=20)), (1e6, None)])
-def test_two_outages_are_told_together(end: float, length: Any) -> None:
+def test_two_outages_are_reported_together(end: float, length: Any) -> None:
     assert told(10.0, timeout=20.0, dark=(11.0, 12.0, 13.0, end))[0]["outage_ms"] == length
 
 

@@ -42,7 +42,7 @@ def test_the_examples_describe_pairs(example: str) -> None:
     assert existing.problems(described(example), "nat-a", NAMES) == []
 
 
-def test_a_shared_interface_is_as_its_variables_say() -> None:
+def test_a_floating_eni_matches_its_variables() -> None:
     settings = described(SHARED)
     told = existing.variables(settings, "nat-b")
     said = {f"cluster_{key}": value for key, value in settings.items() if key != "nodes"}
@@ -51,7 +51,7 @@ def test_a_shared_interface_is_as_its_variables_say() -> None:
     assert (told["router_sync_address"], told["router_sync_peer"]) == ("10.0.1.12", "10.0.1.11")
 
 
-def test_what_a_document_lacks_is_left_to_the_variables_of_the_roles() -> None:
+def test_values_missing_from_a_document_come_from_the_role_variables() -> None:
     """A user may have set them: the clients, or the last of several addresses."""
     told = existing.variables(described(SHARED), "nat-a")
     assert told.keys().isdisjoint({"router_client_cidrs", "router_eni_last_ip", "router_hosts", "cluster_services"})
@@ -59,7 +59,7 @@ def test_what_a_document_lacks_is_left_to_the_variables_of_the_roles() -> None:
 
 
 @pytest.mark.parametrize("change", [in_two_zones, in_a_ring])
-def test_the_hosts_are_told_what_site_tells_them(change: Callable[..., None]) -> None:
+def test_the_nodes_get_the_same_variables_as_from_site(change: Callable[..., None]) -> None:
     """One document describes the pair, whoever has written it."""
     wanted, found = copy.deepcopy(WANTED), copy.deepcopy(FOUND)
     change(wanted, found)
@@ -217,7 +217,7 @@ REFUSED: dict[str, tuple[str, Change, list[str]]] = {
 
 
 @pytest.mark.parametrize("name", REFUSED)
-def test_what_cannot_be_a_pair_is_named(name: str) -> None:
+def test_an_invalid_cluster_is_reported(name: str) -> None:
     example, change, said = REFUSED[name]
     assert existing.problems(described(example, change), "nat-a", NAMES) == said
 

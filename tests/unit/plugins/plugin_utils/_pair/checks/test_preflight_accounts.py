@@ -202,7 +202,7 @@ def test_clients_routes_to_a_gateway_that_is_gone_are_named() -> None:
     assert "64:ff9b::/96 (rtb-clients) are lost" in " ".join(warned)
 
 
-def test_whoever_names_a_private_subnet_is_told_of_public_ones() -> None:
+def test_the_error_for_a_private_subnet_suggests_public_ones() -> None:
     refused, _warned = problems(account(place={"tables": routes()}, subnet_id="subnet-clients", eni_ip=""))
     told = " ".join(refused)
     assert "subnet-clients is not a public subnet" in told

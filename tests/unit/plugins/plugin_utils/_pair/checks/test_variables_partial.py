@@ -36,7 +36,7 @@ ABSENT = (
 
 
 @pytest.mark.parametrize("case", [*CASES, *MORE])
-def test_a_mistake_is_told_once_and_the_rest_is_judged(case: str) -> None:
+def test_a_mistake_is_reported_once_and_the_rest_is_validated(case: str) -> None:
     wanted = {**WANTED, **(MORE.get(case) or CASES[case][0]), "instance_type": "t3.smal"}
     problems = variables.problems(wanted)
     known = variables.without_invalid(wanted, _typos.invalid_variables(problems))

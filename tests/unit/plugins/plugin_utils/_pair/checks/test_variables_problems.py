@@ -27,12 +27,12 @@ from tests.support.plugins.variable_cases import ABSENT, CASES, MANY, OF_SERVICE
         {"spot": True, "replace_hosts": True},
     ],
 )
-def test_what_can_be_made_has_no_problem(changes: dict[str, Any]) -> None:
+def test_valid_variables_have_no_problem(changes: dict[str, Any]) -> None:
     assert variables.problems({**WANTED, **changes}) == []
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_is_told_in_one_sentence(case: str) -> None:
+def test_a_problem_is_reported_in_one_sentence(case: str) -> None:
     changes, sentence = CASES[case]
     (problem,) = variables.problems({**WANTED, **changes})
     assert sentence in problem
@@ -45,11 +45,11 @@ def test_one_mistake_hides_no_other() -> None:
 
 
 @pytest.mark.parametrize("place", [{"subnet_id": "subnet-a"}, {"subnet_tags": {"Name": "a"}}, {"eni_ip": "10.0.1.7"}])
-def test_one_word_of_its_place_is_enough_to_look_for_a_pair(place: dict[str, Any]) -> None:
+def test_one_location_variable_is_enough_to_search_for_a_cluster(place: dict[str, Any]) -> None:
     assert variables.identity_problems({"name": "nat", "hosts": [], **place}) == []
 
 
-def test_what_pairs_share_is_named() -> None:
+def test_values_that_clusters_share_are_named() -> None:
     one, other = {"name": "nat", "route_table_ids": ["rtb-1"]}, {"name": "nat", "route_table_ids": ["rtb-1", "rtb-2"]}
     assert variables.conflicts_between_pairs({"a": one, "b": other}) == [
         "provision_name is the same for several of a, b: nat. Each cluster needs its own.",
@@ -64,7 +64,7 @@ def test_what_pairs_share_is_named() -> None:
     ("text", "name"),
     [("My NAT", "my-nat"), ("sg-nat", "nat"), ("Zürich_1", "zurich-1"), ("2nd", "nd"), ("", "nat"), ("暴尖", "nat")],
 )
-def test_a_name_that_would_do_is_told(text: str, name: str) -> None:
+def test_a_valid_name_is_suggested(text: str, name: str) -> None:
     assert variables.usable_name(text) == name
     assert variables.PAIR_NAME_PATTERN.fullmatch(name)
 

@@ -29,7 +29,7 @@ def told(pair: Pair) -> list[dict[str, Any]]:
     return [{**host, **host["variables"]} for host in pair.hosts()]
 
 
-def test_a_sound_pair_has_no_trouble() -> None:
+def test_a_healthy_cluster_has_no_problem() -> None:
     assert look().troubles() == ([], [])
 
 
@@ -80,14 +80,14 @@ def test_every_trouble_is_named(name: str) -> None:
         lambda wanted, found: wanted.update(eni_ip=""),
     ],
 )  # fmt: skip
-def test_what_is_described_in_other_ways_is_the_same(change: Change) -> None:
+def test_equivalent_descriptions_are_the_same(change: Change) -> None:
     pair = look(change)
     assert pair.troubles() == ([], [])
     assert told(pair)[0]["cluster_route_table_ids"] == ["rtb-clients"]
     assert told(pair)[0]["router_eni_ip"] == "10.0.1.100"
 
 
-def test_each_host_is_told_its_part() -> None:
+def test_each_node_gets_its_own_variables() -> None:
     first, second = told(look())
     assert (first["name"], first["ansible_host"], first["router_sync_peer"]) == ("nat-a", "203.0.113.10", "10.0.1.11")
     assert (second["name"], second["ansible_host"], second["router_sync_peer"]) == (
@@ -110,7 +110,7 @@ def test_hosts_without_public_addresses_are_reached_by_their_private_ones() -> N
     assert [host["ansible_host"] for host in hosts] == ["10.0.1.10", "10.0.1.11"]
 
 
-def test_several_addresses_are_told_by_the_first_and_the_last() -> None:
+def test_several_addresses_are_passed_as_the_first_and_the_last() -> None:
     def more(wanted: dict[str, Any], found: dict[str, Any]) -> None:
         wanted.update(eni_ip_count=2)
         found["addresses"].append(address("nat-10.0.1.101", "198.51.100.8"))
@@ -119,7 +119,7 @@ def test_several_addresses_are_told_by_the_first_and_the_last() -> None:
     assert [told(pair)[0][key] for key in ("router_eni_ip", "router_eni_last_ip")] == ["10.0.1.100", "10.0.1.101"]
 
 
-def test_no_host_is_told_of_half_a_pair() -> None:
+def test_no_node_gets_the_variables_of_an_incomplete_cluster() -> None:
     assert look(lambda wanted, found: found["instances"].pop()).hosts() == []
 
 
@@ -128,7 +128,7 @@ def test_of_two_addresses_of_a_name_the_one_that_serves_counts() -> None:
     assert told(pair)[0]["evernat_public_ip"] == "198.51.100.7"
 
 
-def test_route_tables_of_another_account_are_judged_once_their_owner_had_the_time() -> None:
+def test_route_tables_of_another_account_are_checked_once_their_owner_has_had_time() -> None:
     def shared(wanted: dict[str, Any], found: dict[str, Any]) -> None:
         found["vpcs"][0].update(OwnerId=OTHER)
         found["tables"][1]["Routes"] = []
@@ -139,7 +139,7 @@ def test_route_tables_of_another_account_are_judged_once_their_owner_had_the_tim
     assert told(asked)[0]["cluster_route_table_ids"] == []  # the hosts don't wait for it
 
 
-def test_in_two_zones_each_host_is_told_of_both_services() -> None:
+def test_in_two_azs_each_node_gets_both_egress_ips() -> None:
     pair = look(in_two_zones)
     assert pair.troubles() == ([], [])
     first, second = told(pair)
@@ -224,7 +224,7 @@ def test_the_clients_of_an_absent_host_are_a_matter_of_the_next_two() -> None:
     assert {(each["link"], each["port_offset"]) for host in hosts for each in host["router_services"]} == {(1, 0)}
 
 
-def test_no_service_gets_the_address_of_another_in_whatever_order_ec2_tells_them() -> None:
+def test_no_egress_ip_gets_anothers_address_in_whatever_order_ec2_lists_them() -> None:
     def in_order(wanted: dict[str, Any], found: dict[str, Any]) -> None:
         without_the_third(wanted, found)
         found["interfaces"][0]["PrivateIpAddresses"].reverse()
@@ -269,7 +269,7 @@ def test_hosts_are_asked_for_until_ec2_shows_the_addresses_that_they_keep() -> N
     ).is_settled()
 
 
-def test_who_is_told_of_a_lost_host_can_log_in_to_the_other_one() -> None:
+def test_the_report_of_a_lost_node_allows_a_login_to_the_other_one() -> None:
     def lost(wanted: dict[str, Any], found: dict[str, Any]) -> None:
         found["instances"].pop()
 

@@ -49,7 +49,7 @@ def judged(found: dict[str, Any], clients: list[str] | None = None, **more: Any)
     return network_problems(found, ["subnet-public"], ["rtb-private"], clients or [*CLIENTS, "10.0.3.0/24"], **more)
 
 
-def test_a_sound_network_has_none() -> None:
+def test_a_healthy_network_has_no_problem() -> None:
     assert judged(network()) == {"refused": [], "warned": []}
 
 

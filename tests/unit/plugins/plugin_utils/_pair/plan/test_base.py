@@ -39,7 +39,7 @@ FIRST_RUN = [
 ]
 
 
-def test_what_can_be_made_is_planned() -> None:
+def test_a_valid_cluster_is_planned() -> None:
     found = account()
     assert problems(found) == ([], [])
     plan = build_plan(found)
@@ -68,7 +68,7 @@ def test_hosts_that_are_replaced_get_addresses_if_there_are_enough(quota: int | 
     assert preview(build_plan(found).steps())[1:3] == (expected or FIRST_RUN[1:3])
 
 
-def test_a_host_keeps_its_address_if_nobody_replaces_it_any_more() -> None:
+def test_a_node_keeps_its_address_when_replacement_is_turned_off() -> None:
     own = address("nat-a host", "198.51.100.8", NetworkInterfaceId="eni-a")
     addresses = [*FOUND["addresses"], own]
     hosts = copy.deepcopy(FOUND["instances"])
@@ -92,7 +92,7 @@ def test_a_lost_host_that_has_a_group_keeps_its_address() -> None:
     assert build_pair(wanted, lost).spare_elastic_ips == [own]
 
 
-def test_all_problems_are_told_together() -> None:
+def test_all_problems_are_reported_together() -> None:
     few = {**PLACE["types"][0], "NetworkInfo": {**PLACE["types"][0]["NetworkInfo"], "MaximumNetworkInterfaces": 1}}
     place = {"types": [few], "keys": [], "subnets": PLACE["subnets"][1:]}
     refused, _warned = problems(account(place=place, vpc_id="vpc-7"))
@@ -118,13 +118,13 @@ def test_all_problems_are_told_together() -> None:
         (ControlNode("192.0.2.51"), ["192.0.2.50/32"], "Add 192.0.2.51/32 to it."),
     ],
 )
-def test_somebody_must_be_able_to_log_in(controller: ControlNode, cidrs: list[str], problem: str) -> None:
+def test_a_login_method_is_required(controller: ControlNode, cidrs: list[str], problem: str) -> None:
     refused, _warned = problems(account(controller, admin_cidrs=cidrs))
     assert [each for each in refused if problem in each] == refused
     assert bool(refused) is bool(problem)
 
 
-def test_more_clients_than_a_group_takes_are_told() -> None:
+def test_more_clients_than_a_group_can_hold_are_reported() -> None:
     clients = ["10.0.2.0/24", *(f"10.0.{number}.0/24" for number in range(21, 200, 2))]
     refused, _warned = problems(account(client_cidrs=clients, untracked_flows=True))
     assert [each for each in refused if "There are 91 client networks after merging adjacent ones" in each]

@@ -22,6 +22,6 @@ def test_no_host_waits_for_the_image_of_another_one() -> None:
     assert _execute_all({"nat-a": plan, "nat-b": plan}, {}) == ([], [], [], [])
 
 
-def test_an_error_that_nobody_expected_is_not_taken_for_success() -> None:
+def test_an_unexpected_error_is_not_taken_for_success() -> None:
     with pytest.raises(KeyError):
         _execute_all({"nat-a": Mock(side_effect=KeyError)}, {})

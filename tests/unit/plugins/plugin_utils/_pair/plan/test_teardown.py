@@ -83,13 +83,13 @@ def test_an_interface_that_such_a_machine_was_started_with_is_an_obstacle() -> N
     ]
 
 
-def test_a_hosts_first_interface_goes_with_it_also_if_somebody_has_tagged_it() -> None:
+def test_a_nodes_primary_eni_is_deleted_with_it_even_if_it_was_tagged() -> None:
     tagged = found(Instances=[HOST], NetworkInterfaces=[held_by("i-a", 0)])
     assert remove_rest(tagged, tagged) == []
     assert blockers(tagged) == []
 
 
-def test_what_ec2_makes_with_a_vpc_is_nobodys() -> None:
+def test_the_default_resources_of_a_vpc_are_no_dependents() -> None:
     made = [
         ("rtb-0", {"Associations": [{"Main": True}]}),
         ("sg-0", {"GroupName": "default"}),

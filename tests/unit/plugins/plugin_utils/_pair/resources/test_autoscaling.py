@@ -96,7 +96,7 @@ def test_a_first_run_makes_all_of_it_and_a_second_one_nothing() -> None:
     assert taken(enable_replacement(WANTED, made())) == []
 
 
-def test_a_template_is_the_same_in_whatever_order_aws_tells_of_it() -> None:
+def test_a_template_is_the_same_in_whatever_order_aws_lists_its_parts() -> None:
     data = made().template_data
     tags = [dict(reversed(each.items())) for each in reversed(data["TagSpecifications"][0]["Tags"])]
     told = [{"Tags": tags, "ResourceType": kind} for kind in ("volume", "instance")]
@@ -135,14 +135,14 @@ def test_one_type_is_used_where_aws_takes_no_several_ones() -> None:
     assert ["MixedInstancesPolicy" in each for each in asked] == [True, False]
 
 
-def test_a_host_whose_ami_is_gone_is_told_with_what_helps() -> None:
+def test_a_node_whose_ami_is_gone_is_reported_with_the_fix() -> None:
     with pytest.raises(
         Unfinished, match=r"would not be replaced if lost.* terminate this host while the others are running"
     ):
         taken(enable_replacement(WANTED, NEW), attach_instances={"refused": "AMI ami-0 is invalid."})
 
 
-def test_a_host_that_nobody_replaces_any_more_goes_on_running() -> None:
+def test_a_node_keeps_running_when_replacement_is_turned_off() -> None:
     steps = taken(disable_replacement(made()))
     assert [step.operation for step in steps] == [
         "detach_instances",

@@ -28,7 +28,7 @@ def test_the_hosts_may_reach_each_other_by_the_same_ports() -> None:
     assert [int(port) for port in ports.split(",")] == udp
 
 
-def test_the_inventory_says_what_a_written_one_says() -> None:
+def test_the_generated_inventory_matches_a_written_one() -> None:
     written = yaml.safe_load((INVENTORY / "existing.yml").read_text())["evernat_hosts"]["vars"]
     mine = {"ansible_ssh_private_key_file", "cluster_route_table_ids"}  # the key is ssh's own, the route comes last
     made = re.findall(r"^ +((?:ansible|cluster|router)_\w+) += ", EXAMPLE, re.MULTILINE)

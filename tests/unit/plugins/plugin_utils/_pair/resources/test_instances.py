@@ -73,7 +73,7 @@ def shown(*ids: str) -> dict[str, Any]:
     return {"Reservations": [{"Instances": [{"InstanceId": each} for each in ids]}]}
 
 
-def test_an_empty_group_is_told_to_start_the_lost_host() -> None:
+def test_an_empty_group_is_scaled_up_to_replace_the_lost_node() -> None:
     (_asked, told, drains, waits), started = played(relaunch(), group(0, "Terminating"), {}, shown(), shown("i-new"))
     assert (told.operation, told.parameters) == (
         "set_desired_capacity",
