@@ -20,20 +20,21 @@ current_commit() { git describe --always --dirty --exclude='*'; }
 result_of() {
   case $1 in
     0) if [ -s "$TESTS_LEFT_OUT" ]; then echo unfinished; else echo passed; fi ;;
-    77) echo skipped ;;
     *) echo FAILED ;;
   esac
 }
 
-last_line_of() { awk -v suite="$1" '/^#/ { line = "" } $1 == suite { line = $0 } END { print line }' "$RECORD"; }
+last_line_of() { awk -F '\t' -v suite="$1" '/^#/ { line = "" } $1 == suite { line = $0 } END { print line }' "$RECORD"; }
 
 has_passed() { [ "$(last_line_of "$1" | cut -f 2)" = passed ]; }
 
 # show_record SUITE...
 show_record() {
-  local suite result commit seconds
+  local suite result commit seconds total=0
   for suite in "$@"; do
-    read -r _ result commit seconds < <(last_line_of "$suite")
-    printf '%-15s %-10s %-14s %5d s\n' "$suite" "${result:-pending}" "${commit:--}" "${seconds:-0}"
+    IFS=$'\t' read -r _ result commit seconds < <(last_line_of "$suite")
+    printf '%-10s %-14s %5d s  %s\n' "${result:-pending}" "${commit:--}" "${seconds:-0}" "$suite"
+    total=$((total + ${seconds:-0}))
   done
+  printf '%d minutes in total\n' $((total / 60))
 }

@@ -18,6 +18,25 @@ concurrency:
 
 jobs:
   tests:
+    name: ${{ matrix.name }}
+    # Together, the jobs run all of `./tests/run ci`, and the slow tests that need no cluster of their own.
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - name: Static checks and unit tests
+            suites: lint docs sanity units unit packaging snapshots simulation debian harness/faults harness/mutants harness/runner
+          - name: Ansible against the emulator
+            suites: emulator/ansible emulator/plugins
+          - name: Terraform against the emulator
+            suites: emulator/terraform
+            opentofu: true
+          - name: Network namespaces and the lab
+            suites: netns harness/lab
+          - name: Faults
+            suites: eip eip-ci pair pair-ci zones-ci
+          - name: End to end
+            suites: e2e-ci readme
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The lab needs Debian, and creates namespaces, cgroups and overlay mounts. An overlay cannot be stored on the container's own overlay.
@@ -38,13 +57,20 @@ jobs:
       - name: Let root use the checkout
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
 
+      - name: Install micromamba, with which the tests install OpenTofu
+        if: matrix.opentofu
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+
       - name: Run the tests
-        run: .ci/run
+        run: .ci/run ${{ matrix.suites }}
 
       - name: Keep the lab's logs
         if: failure()
         uses: actions/upload-artifact@v5
         with:
-          name: lab-out
+          name: lab-out-${{ strategy.job-index }}
           path: lab/out
           retention-days: 7

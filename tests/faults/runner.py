@@ -192,9 +192,10 @@ def choose(table: Table, names: Sequence[str], subset: str | None, variant: str)
     """Return the selected cases; a name may be a row ("C1") or a pattern ("C1-*"). Raise CaseError if there is none."""
     found = [case for case in table.cases if variant in case.expect]
     if subset is not None:
-        if subset not in table.subsets:
-            raise CaseError(f"this topology has no subset {subset!r}: use {' or '.join(table.subsets)}")
-        found = [case for case in found if any(map(case.is_called, table.subsets[subset]))]
+        if unknown := [name for name in subset.split(",") if name not in table.subsets]:
+            raise CaseError(f"this topology has no subset {unknown[0]!r}: use {' or '.join(table.subsets)}")
+        patterns = [pattern for name in subset.split(",") for pattern in table.subsets[name]]
+        found = [case for case in found if any(map(case.is_called, patterns))]
     for name in names:
         if reason := table.skipped.get(name.partition("[")[0]):
             raise CaseError(f"{name} does not apply to this topology. {reason}")

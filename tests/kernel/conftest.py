@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
@@ -18,13 +19,23 @@ EGRESS_VARIANTS = [
     for mode in ("monitor", "enforce")
 ]
 NAT64_VARIANT = {"name": "nat64", "nat64": True}  # the role starts the translator on each release, and removes it
-# One process for each PC: the emulated EC2 is one for a process, and each PC has a core.
+MAIN_PC = ("trixie", "amd64")
+# Each VM gets its own process and core, because a process can run only one emulator.
 PCS = [
     pytest.param((release, architecture), id=name, marks=pytest.mark.xdist_group(name))
     for architecture in nat_host.INSTANCES
     for release in image.RELEASES
     for name in [f"{release}-{architecture}"]
 ]
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Run only test_kernel.py on every kernel. The other files test the rules, and take an hour on each."""
+    for item in items:
+        tests_rules = item.path.parent == Path(__file__).parent and item.path.name != "test_kernel.py"
+        if tests_rules and "host" in item.fixturenames and item.callspec.params["host"] != MAIN_PC:
+            item.add_marker("on_request")
 
 
 @pytest.fixture(scope="session", params=PCS)

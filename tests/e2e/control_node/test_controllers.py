@@ -160,7 +160,7 @@ def fresh(release: str, folder: Path) -> Iterator[Controller]:
             host.destroy()
 
 
-@pytest.fixture(scope="module", params=[pytest.param("trixie", marks=pytest.mark.ci), "bookworm"])
+@pytest.fixture(scope="module", params=["trixie", pytest.param("bookworm", marks=pytest.mark.on_request)])
 def controller(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Controller]:
     with fresh(request.param, tmp_path_factory.mktemp("controller")) as made:
         yield made

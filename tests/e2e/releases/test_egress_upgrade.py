@@ -22,6 +22,8 @@ from tests.support.e2e.released_cluster import build
 from tests.support.netns.egress_cases import ALLOW, REACHED, REFUSED, is_open, send
 from tests.support.netns.egress_servers import FOREIGN, GOOD
 
+pytestmark = pytest.mark.xdist_group("egress")  # its tests share a cluster
+
 RELEASE = "4feba8cc"
 BY_ADDRESS = f"{LISTED} tcp/5432"
 REMOVED = "a.files.example"

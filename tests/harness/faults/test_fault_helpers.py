@@ -451,6 +451,7 @@ def test_cases_are_chosen_by_name_row_or_pattern() -> None:
     }  # fmt: skip
     assert list(names("C1-daemon-killed[pacemaker-based,KILL]")) == ["C1-daemon-killed[pacemaker-based,KILL]"]
     assert set(names(subset="ci")) < set(names())
+    assert set(names(subset="quick,ci")) == {*names(subset="quick"), *names(subset="ci")}
 
 
 def test_one_variant_of_each_case_is_chosen_and_the_turns_cover_all() -> None:

@@ -32,8 +32,10 @@ class ElasticIpPair(PairUnderTest):
 
     @cached_property
     def _elastic_ip(self) -> str:
-        (address,) = self.lab.ec2.describe_addresses()["Addresses"]
-        return address["PublicIp"]
+        snapshot = self.lab.aws.snapshot()
+        interfaces = {address: snapshot.interfaces[each] for address, (each, _) in snapshot.associations.items()}
+        (address,) = [address for address, interface in interfaces.items() if interface.attachment.device_index > 0]
+        return address  # the other Elastic IPs are on the nodes' primary ENIs
 
     def elastic_ip(self) -> str:
         return self._elastic_ip
@@ -110,5 +112,5 @@ def build(name: str, variables: Mapping[str, Any] | None = None) -> Iterator[Ela
         pair.install()
         pair.set_variables({"provision_failover": ELASTIC_IP, **(variables or {})})
         pair.playbook("site")
-        pair.elastic_ip()  # read it before a test allocates another
+        pair.elastic_ip()  # read it before a test changes the account
         yield pair
