@@ -66,7 +66,7 @@ KINDS = {
     "unprepared": (WARNING, "run evernat-router apply; journalctl -t 'watch({watcher})' shows what was tried"),
     "unguarded": (
         WARNING,
-        "allow ICMP echo requests between the nodes' primary addresses and the floating ENI (security groups, INPUT)",
+        "allow ICMP echo requests between the nodes' primary addresses and the NAT addresses (security groups, INPUT)",
     ),
     "cut": (
         WARNING,

@@ -400,6 +400,19 @@ def remedy_in_aws(cuts: Sequence[str], tool: str) -> str:
     return fixes.NOT_MANAGED[tool] if all(map(reports.needs_manual_fix, cuts)) else _default_remedy(CUT_OFF, tool)
 
 
+def _lost_address(snapshot: Snapshot) -> list[str]:
+    """Report that the active node lacks an Elastic IP's NAT address while Pacemaker runs no monitor to notice that.
+
+    Without the address, the node counts as stopped, so none of its other checks applies.
+    """
+    pair = snapshot.cluster
+    is_unmonitored = pair is not None and pair.is_maintained and pair.holder == snapshot.name
+    was_read = snapshot.is_root and snapshot.settings is not None and not snapshot.faults
+    if is_unmonitored and was_read and snapshot.service.overlaps and not snapshot.here:
+        return [f"the NAT address for {snapshot.service.whom} is missing, although Pacemaker lists this node as active"]
+    return []
+
+
 def _local_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
     """Yield the problems that only this node can detect about itself."""
     name = snapshot.name
@@ -416,6 +429,7 @@ def _local_troubles(snapshot: Snapshot) -> Iterator[Trouble]:
     }
     for kind, texts in (
         ("broken" if snapshot.here else "unprepared", snapshot.faults),
+        ("broken", _lost_address(snapshot)),
         ("unprepared", [snapshot.check_error] if snapshot.check_error else []),
         ("watcher", [snapshot.watcher] if snapshot.watcher else []),
         (

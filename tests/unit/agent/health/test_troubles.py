@@ -203,3 +203,10 @@ def test_the_reason_why_no_node_is_active(facts: dict[str, Any], said: str, pass
 )
 def test_the_remedy_is_one_that_helps(facts: dict[str, Any], remedy: str) -> None:
     assert remedy in troubles.find(changed(**facts))[0].remedy
+
+
+@pytest.mark.parametrize(("is_maintained", "expected"), [(True, ["broken"]), (False, [])])
+def test_a_lost_nat_address_is_critical_while_no_monitor_runs(is_maintained: bool, expected: list[str]) -> None:
+    found = seen_in_zones()[0]
+    found.here, found.cluster.is_maintained = False, is_maintained
+    assert [each.kind for each in troubles.find(found) if each.level == "critical"] == expected
