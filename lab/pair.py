@@ -27,6 +27,7 @@ class Pair:
     """Two hosts by the ids of their instances. Times are seconds. Errors: HostError, LabError, PlaybookFailed."""
 
     forget = "--cleanup"  # the option of crm_resource that clears a failure
+    suffix = ""  # of the node attributes' names
 
     def __init__(self, lab: Lab) -> None:
         self.lab = lab
@@ -140,15 +141,16 @@ class Pair:
         wait_for(f"{instance_id} serves", serves, timeout, told)
 
     def wait_replicated(self) -> None:
-        """Wait until each host says that it has all connections of the other one."""
+        """Wait until each node reports that it has all connections of its peer."""
+        attribute, marker = f"replica{self.suffix}", ("sh", "-c", "cat /run/evernat-replica*")
 
         def told() -> str:
-            queries = (("attrd_updater", "--name", "replica", "--query"), ("cat", "/run/evernat-replica"))
+            queries = (("attrd_updater", "--name", attribute, "--query"), marker)
             return "; ".join(self.run(host, *query, check=False) for host in self.lab.pair() for query in queries)
 
         def whole() -> bool:
-            return len(hosts_with("replica", told())) == 2 and all(
-                self.run(host, "cat", "/run/evernat-replica", check=False) == "1" for host in self.lab.pair()
+            return len(hosts_with(attribute, told())) == 2 and all(
+                self.run(host, *marker, check=False) == "1" for host in self.lab.pair()
             )
 
         wait_for("both hosts have the other one's connections", whole, SOUND_LIMIT, told)

@@ -134,22 +134,23 @@ class Services:
             time.sleep(REPLICATED_SECONDS)
             began = time.monotonic()
             fault()
-            until = time.monotonic() + SERVED_LIMIT
-            flowing = max(each.wait_until_flowing(until, since=began) for each in traffics.values())
+            ended = time.monotonic()
+            flowing = max(each.wait_until_flowing(ended + SERVED_LIMIT, since=began) for each in traffics.values())
+            resumed = max(flowing, ended)  # a switchover without an outage must not count the data from before it
             for traffic in traffics.values():
                 with contextlib.suppress(TrafficError):  # the record tells which did not go on
-                    traffic.wait_for_flows(time.monotonic() + recovery_timeout(flowing - began), since=flowing)
+                    traffic.wait_for_flows(time.monotonic() + recovery_timeout(flowing - began), since=resumed)
             records = {
                 name: traffics[name].stop(minimum_gap=0.0) for name in reversed(names)
             }  # the first has the servers
-        return {name: _seen(record, began, flowing) for name, record in records.items()}
+        return {name: _seen(record, began, resumed) for name, record in records.items()}
 
 
 def _lacks_pacemaker(answer: Mapping[str, Any]) -> bool:
     return any(trouble["kind"] == "no-cluster" for trouble in answer.get("troubles", []))
 
 
-def _seen(record: Any, began: float, flowing: float) -> Seen:
-    survived, flows = record.survived(since=flowing)
+def _seen(record: Any, began: float, resumed: float) -> Seen:
+    survived, flows = record.survived(since=resumed)
     outage = sum(found.milliseconds or 0.0 for found in record.since(began))
     return Seen(round(outage), survived, flows, tuple(record.egress_addresses()), record.connects_failed)

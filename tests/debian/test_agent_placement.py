@@ -12,7 +12,6 @@ import jinja2
 import pytest
 
 from tests.support.debian_pacemaker import RECORDED, as_old
-from tests.support.debian_pacemaker import host as host
 
 RULES = Path(__file__).parents[2] / "roles" / "cluster" / "templates" / "constraints.xml.j2"
 SETTINGS = {"cluster_migration_threshold": 3, "cluster_monitor_interval": 5, "cluster_stickiness": 1000}

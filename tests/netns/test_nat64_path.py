@@ -11,8 +11,11 @@ from pathlib import Path
 import pytest
 
 from tests.support.netns.nat64_cases import CASES
+from tests.support.netns.nat64_fixtures import daemons, folder_of
 from tests.support.netns.nat64_vpc import Nat64Vpc
 from tests.support.netns.small_vpc import small_vpc
+
+__all__ = ["daemons", "folder_of"]  # fixtures
 
 
 @pytest.mark.parametrize("case", [name for name in CASES if name != "curl_and_ping_by_name"])  # runs in tests/kernel

@@ -56,8 +56,8 @@ def test_without_a_replica_the_switchover_succeeds_and_the_record_lists_the_lost
         pair.run(instance_id, "systemctl", "stop", "conntrackd")
     try:
         with pair.moves() as moves, pair.traffic() as traffic:
-            asked = pair.switch_over(pair.lab.peer(before))
-            flowing = traffic.wait_until_flowing(time.monotonic() + LIMIT, since=asked)
+            pair.switch_over(pair.lab.peer(before))
+            flowing = traffic.wait_until_flowing(time.monotonic() + LIMIT, since=time.monotonic())
             with pytest.raises(TrafficError, match=r"no data on .*bulk"):
                 traffic.wait_for_flows(time.monotonic() + recovery_timeout(0), since=flowing)
             record = traffic.stop()

@@ -16,6 +16,7 @@ import pytest
 from lab.aws.calls import Call
 from lab.cluster import wait_for
 from lab.journal import entries
+from lab.topologies import ENI
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.topologies import BOTH
 
@@ -207,7 +208,8 @@ def test_without_fencing_and_replication_nothing_of_them_is_left_until_they_are_
         assert pair.run(instance_id, "systemctl", "is-active", "conntrackd", check=False).strip() == "inactive"
         assert pair.run(instance_id, "systemctl", "is-enabled", "conntrackd", check=False).strip() == "disabled"
         assert "-j CT" not in pair.run(instance_id, "iptables", "-t", "raw", "-S")
-        attributes = pair.run(instance_id, "attrd_updater", "--name", "replica", "--query", check=False)
+        assert pair.topology == ENI or "ct event" not in pair.run(instance_id, "nft", "list", "ruleset")
+        attributes = pair.run(instance_id, "attrd_updater", "--name", f"replica{pair.suffix}", "--query", check=False)
         assert 'value="0"' not in attributes
         assert 'value="1"' not in attributes
     pair.playbook("site")  # as the other tests expect it; the key stays

@@ -16,6 +16,11 @@ from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.topologies import BOTH
 
 
+def off_the_active_node(pair: PairUnderTest) -> tuple[str, ...]:
+    """Return the README's arguments. Without them, Elastic IP failover only fails back; a floating ENI needs none."""
+    return () if pair.topology == ENI else ("-e", f"switchover_from={pair.name(pair.holder)}")
+
+
 def constraints(pair: PairUnderTest) -> str:
     return pair.run(pair.holder, "cibadmin", "--query", "--scope", "constraints")
 
@@ -24,7 +29,7 @@ def test_check_mode_reports_the_switchover_and_moves_nothing(pair: PairUnderTest
     mark, before = pair.lab.aws.calls.mark(), constraints(pair)
     there, back = pair.name(pair.holder), pair.name(pair.standby)
     with pair.moves() as moves:
-        run = pair.playbook("switchover", "--check", "--diff")
+        run = pair.playbook("switchover", "--check", "--diff", *off_the_active_node(pair))
     assert f"T{pair.what[1:]} would move from {there} to {back}" in run.output
     assert moves == []
     assert pair.lab.aws.calls.mutating(mark) == []
@@ -37,7 +42,7 @@ def test_it_moves_once_and_costs_no_connection(pair: PairUnderTest) -> None:
     with pair.moves() as moves, pair.traffic() as traffic:
         wait_until_replicated(pair, traffic)
         began = time.monotonic()
-        run = pair.playbook("switchover")
+        run = pair.playbook("switchover", *off_the_active_node(pair))
         flowing = wait_until_recovered(traffic, began)
         record = traffic.stop()
     assert moves == [to]
@@ -90,7 +95,7 @@ def test_it_refuses_while_the_other_host_is_banned_by_hand(pair: PairUnderTest, 
     before = constraints(pair)
     try:
         with pair.moves() as moves, pair.traffic() as traffic:
-            run = pair.playbook(playbook, check=False)
+            run = pair.playbook(playbook, *off_the_active_node(pair), check=False)
             record = traffic.stop()
         assert run.rc != 0
         assert f"{pair.name(standby)} is banned from {pair.what}, by crm_resource" in run.output
@@ -107,7 +112,7 @@ def test_it_refuses_while_the_other_host_is_not_fit(pair: PairUnderTest) -> None
     standby = pair.standby
     pair.lab.fabric.isolate(standby, ["api"])
     with pair.moves() as moves:
-        run = pair.playbook("switchover", check=False)
+        run = pair.playbook("switchover", *off_the_active_node(pair), check=False)
     assert run.rc != 0
     assert f"{pair.name(standby)}: is not permitted or not able to {pair.failover_calls}" in run.output
     assert moves == []

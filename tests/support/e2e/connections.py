@@ -20,7 +20,12 @@ def wait_until_replicated(pair: PairUnderTest, traffic: Traffic) -> None:
 
 
 def wait_until_recovered(traffic: Traffic, since: float) -> float:
-    """Wait until probes are answered again and every long connection had data; returns when the first answer came."""
-    flowing = traffic.wait_until_flowing(time.monotonic() + LIMIT, since=since)
-    traffic.wait_for_flows(time.monotonic() + recovery_timeout(flowing - since), since=flowing)
-    return flowing
+    """Wait until probes get replies, and every long connection has had data. Return the time from which that counts.
+
+    Only data after this call counts, because a switchover of an Elastic IP has no outage that would mark its end.
+    """
+    called = time.monotonic()
+    flowing = traffic.wait_until_flowing(called + LIMIT, since=since)
+    resumed = max(flowing, called)
+    traffic.wait_for_flows(time.monotonic() + recovery_timeout(flowing - since), since=resumed)
+    return resumed

@@ -26,6 +26,7 @@ DELAYS = replace(QUICK_DELAYS, api=0.05, association=1.0, route=1.0)
 class ElasticIpPair(PairUnderTest):
     topology = ELASTIC_IP
     resource, watcher = f"eip-{HOME}", f"watch-{HOME}"
+    suffix = f"-{HOME}"
     what = f"the Elastic IP of {HOME}"
     failover_calls = "move the Elastic IP and its routes"
     forget = "--refresh"  # --cleanup would restart a resource that has just migrated
