@@ -7,7 +7,11 @@ from __future__ import annotations
 import subprocess
 import sys
 
+import pytest
+
 from tests.support.netns.agent_world import ROOT
+
+pytestmark = pytest.mark.slow
 
 
 def test_monitor_stays_within_its_budget() -> None:

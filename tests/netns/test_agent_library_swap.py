@@ -13,10 +13,14 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
+
 from lab.operator import BUNDLE, Operator, install_collection
 from lab.released import RELEASES
 from tests.support.netns.agent_world import install_agent
 from tests.support.netns.released_agent import install_released
+
+pytestmark = pytest.mark.slow
 
 PLAY = """
 - hosts: all

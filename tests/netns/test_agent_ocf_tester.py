@@ -14,6 +14,8 @@ from tests.support.debian_files import unpacked
 from tests.support.netns.agent_world import PRIVATE_IP, REGION, World
 from tests.support.netns.attrd import install_attrd
 
+pytestmark = pytest.mark.slow
+
 ATTRIBUTE = f"barred-{os.getpid()}"
 
 

@@ -7,7 +7,11 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
+import pytest
+
 from tests.support.netns.data_path import data_path, write
+
+pytestmark = pytest.mark.slow
 
 TIMEOUT = "net.netfilter.nf_conntrack_tcp_timeout_established"
 REMOVED = "net.netfilter.nf_conntrack_helper"  # in Linux 6.0

@@ -23,6 +23,8 @@ from tests.support.netns.egress_odd_servers import POOL, SMTP
 from tests.support.netns.egress_servers import DATABASE, FOREIGN, GOOD, RESOLVER, RESPONSE, UNSEEN
 from tests.support.netns.egress_world import SECONDS, World, wait_for
 
+pytestmark = pytest.mark.slow
+
 ALLOWING = ("dns", "certificate", "network", "name", "address")
 
 

@@ -15,6 +15,8 @@ import pytest
 
 from tests.support.netns.data_path import KINDS, DataPath, data_path, write
 
+pytestmark = pytest.mark.slow
+
 NO_REASON = ("on", "off: this kernel has no flowtables")
 KINDS_OF_RULES = ("iptables", "nftables", "services")
 FORWARD = "add table inet other; add chain inet other see { type filter hook forward priority 0; }"

@@ -19,6 +19,8 @@ import pytest
 from lab.released import RELEASES, unpack
 from tests.support.netns.data_path import CLIENTS, ENI_ADDRESS, KINDS, SERVERS, DataPath, data_path, write
 
+pytestmark = pytest.mark.slow
+
 RELEASED = "released"
 # Of the user, a hardening role, Docker: they would cut clients off, or let others pass. By table and chain.
 OTHERS = {

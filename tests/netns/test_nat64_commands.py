@@ -32,6 +32,8 @@ from tests.support.netns.small_clusters import CLUSTERS, render_nat64
 from tests.support.netns.small_vpc import client_address, small_vpc, wait_for
 from tests.support.netns.traffic_cases import SERVER, TCP, UDP, Flow
 
+pytestmark = pytest.mark.slow
+
 EGRESS = {
     "mode": "enforce",
     "allow": [f"{SERVER} tcp/1000-1001"],

@@ -18,6 +18,8 @@ from tests.support.netns.nat64_vpc import Nat64Vpc
 from tests.support.netns.small_clusters import CLUSTERS, render_nat64
 from tests.support.netns.small_vpc import small_vpc, wait_for
 
+pytestmark = pytest.mark.slow
+
 
 def test_a_connection_survives_both_repairs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     folder, log = render_nat64(CLUSTERS["elastic_ip"], tmp_path), tmp_path / "commands"

@@ -15,6 +15,8 @@ import pytest
 from tests.support.netns.command_host import Host
 from tests.support.netns.data_path import ENI_ADDRESS, SERVERS, run
 
+pytestmark = pytest.mark.slow
+
 CLIENT, PORT = "10.0.2.10", 4000
 ROUTER, ROUTER_MAC = "10.0.2.1", "06:00:00:00:00:99"  # of the client's subnet
 HEADERS, ASKED, ANSWERED = 28, 1000, 400  # bytes of a datagram

@@ -19,6 +19,8 @@ from tests.support.netns.data_path import (
     SERVERS,
 )
 
+pytestmark = pytest.mark.slow
+
 FORWARDING = "sysctl -qw net.ipv4.conf.eni.forwarding"
 
 

@@ -17,6 +17,8 @@ import pytest
 from lab import netns
 from tests.support.netns.data_path import CLIENTS, ENI_ADDRESS, KINDS, SECONDS, SERVERS, DataPath, data_path, write
 
+pytestmark = pytest.mark.slow
+
 RULE_SETS = ("iptables", "nftables", "services")
 SIP, DNS = 5060, 53
 STREAM_AFTER = 2.1  # seconds; the kernel treats UDP as a stream if it continues for more than 2 s

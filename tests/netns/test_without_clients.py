@@ -12,6 +12,8 @@ import pytest
 
 from tests.support.netns.data_path import CLIENTS, SERVERS, SERVICE, SERVICE_ADDRESS, DataPath, data_path, write
 
+pytestmark = pytest.mark.slow
+
 OTHER = {"public_ip": "198.51.100.2", "address": "10.0.1.102", "mark": 71, "client_cidrs": []}
 KINDS = {
     "none": {"router_services": [{**SERVICE, "client_cidrs": []}, OTHER], "router_client_cidrs": []},

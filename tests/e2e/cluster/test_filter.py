@@ -39,7 +39,8 @@ def packets_from(namespace: str, source: str) -> Iterator[list[bytes]]:
     with netns.enter(namespace, make) as ear:
         caught: list[bytes] = []
         yield caught
-        while select.select([ear], [], [], SILENCE_SECONDS)[0]:
+        deadline = time.monotonic() + SILENCE_SECONDS
+        while select.select([ear], [], [], max(0.0, deadline - time.monotonic()))[0]:
             packet = ear.recv(65535)
             if packet[12:16] == socket.inet_aton(source):
                 caught.append(packet)

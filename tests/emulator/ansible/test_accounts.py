@@ -9,9 +9,13 @@ from __future__ import annotations
 
 import json
 
+import pytest
+
 from lab.aws import DEBIAN_13_AMI
 from lab.aws.images import DEPRECATED_AMI
 from tests.support.emulator.emulated_site import TAG, Site
+
+pytestmark = pytest.mark.slow
 
 ROLE, POLICY = "nat-eu-west-1", "move-the-interface"
 TEAM = r"R&D\Team"

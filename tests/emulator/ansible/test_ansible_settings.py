@@ -11,6 +11,8 @@ import pytest
 
 from tests.support.emulator.emulated_site import Site
 
+pytestmark = pytest.mark.slow
+
 # Each by itself made a playbook end after it had begun, or told nonsense.
 SETTINGS = """
 [defaults]

@@ -15,6 +15,8 @@ import pytest
 from lab.operator import Operator, PlaybookRun
 from tests.support.emulator.stubbed_cluster import FENCED, SOUND, VARIABLES, said, trouble, words
 
+pytestmark = pytest.mark.slow
+
 PLAYBOOK = Path(__file__).parent / "cluster.yml"
 
 

@@ -20,6 +20,8 @@ from lab import ROOT
 from lab.operator import Operator, PlaybookRun
 from tests.support.emulator.stubbed_cluster import FENCED, VARIABLES, words
 
+pytestmark = pytest.mark.slow
+
 PLAYBOOK = Path(__file__).parent / "corosync_conf.yml"
 TEMPLATE = ROOT / "roles" / "cluster" / "templates" / "corosync.conf.j2"
 SECOND = {"nat-a": "10.0.3.10", "nat-b": "10.0.3.11"}

@@ -7,8 +7,12 @@ from __future__ import annotations
 import json
 from typing import Any
 
+import pytest
+
 from lab.aws import Fault
 from tests.support.emulator.emulated_site import TAG, Site, groups_of, rules
+
+pytestmark = pytest.mark.slow
 
 OWN_NETWORK: dict[str, Any] = {
     "provision_vpc_id": None,

@@ -17,6 +17,8 @@ from lab.operator import BUNDLE, install_collection
 from lab.released import RELEASES, unpack
 from tests.support.emulator.emulated_site import Site
 
+pytestmark = pytest.mark.slow
+
 MEANT = ["PutRolePolicy"]  # the policy has new statement IDs, and more read permissions than in early releases
 # Each host gets an Elastic IP of its own, because AWS replaces lost hosts. With a host per zone it has one.
 WITH_SHARED_INTERFACE = ["AllocateAddress", "AllocateAddress", "AssociateAddress", "AssociateAddress", *MEANT]

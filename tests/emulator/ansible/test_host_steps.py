@@ -16,6 +16,8 @@ import pytest
 from lab.operator import Operator, PlaybookRun
 from tests.support.emulator.stubbed_cluster import words
 
+pytestmark = pytest.mark.slow
+
 Play = Callable[..., PlaybookRun]
 PATCH = "<diff format='2'/>"
 # Pacemaker answers at the second time, and has the wanted settings once they were patched.

@@ -13,6 +13,8 @@ from lab.account import make_account
 from lab.aws import Aws, AwsSettings
 from tests.support.emulator.emulated_site import Site
 
+pytestmark = pytest.mark.slow
+
 GROUP = "us-west-2-lax-1"
 
 

@@ -21,6 +21,8 @@ from lab.account import OF_ONE_INTERFACE, add_ipv6, make_account
 from lab.aws.settings import DEBIAN_13_AMI
 from tests.support.emulator.emulated_site import OPERATOR_POLICY, Site
 
+pytestmark = pytest.mark.slow
+
 PLAYBOOKS = ROOT / "playbooks"
 DEMAND = json.loads((PLAYBOOKS / "demand-boundary.json").read_text())
 BOUNDED = {**OPERATOR_POLICY, "Statement": [*OPERATOR_POLICY["Statement"], *DEMAND["Statement"]]}

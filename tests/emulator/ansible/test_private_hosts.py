@@ -6,8 +6,12 @@ from __future__ import annotations
 
 import json
 
+import pytest
+
 from lab.aws import ACCOUNT_ID
 from tests.support.emulator.emulated_site import Site
+
+pytestmark = pytest.mark.slow
 
 POLICY = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "ssm:*", "Resource": "*"}]}
 USER_DATA = "#cloud-config\npackages: [amazon-ssm-agent]\n"

@@ -4,7 +4,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.support.emulator.emulated_site import TAG, Site
+
+pytestmark = pytest.mark.slow
 
 
 def elastic_ips(site: Site) -> dict[str, str]:

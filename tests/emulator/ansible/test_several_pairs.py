@@ -18,6 +18,8 @@ from lab import ROOT
 from lab.operator import PlaybookRun
 from tests.support.emulator.emulated_site import PROVISION, TAG, Site
 
+pytestmark = pytest.mark.slow
+
 NAMES = ("zone-a", "zone-b")
 OWN = ("provision_name", "provision_subnet_id", "provision_route_table_ids", "provision_eni_ip")
 

@@ -9,8 +9,12 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from tests.support.emulator.emulated_site import Site
 from tests.support.emulator.replacement import REPLACEMENT, eventually, hosts
+
+pytestmark = pytest.mark.slow
 
 WANTED: dict[str, Any] = {"provision_spot": True, "provision_replace_hosts": True}
 

@@ -15,6 +15,8 @@ from lab.aws.settings import DEBIAN_13_AMI
 from tests.support.emulator.emulated_site import TAG, Site
 from tests.support.emulator.replacement import REPLACEMENT
 
+pytestmark = pytest.mark.slow
+
 SUFFIX = "20261201030405000000000001"
 OWNER = f"nat-{SUFFIX}"
 EVERYWHERE = {"DestinationCidrBlock": "0.0.0.0/0"}

@@ -13,6 +13,8 @@ import pytest
 from lab.aws.settings import DEBIAN_12_AMI, DEBIAN_13_AMI
 from tests.support.emulator.emulated_site import Site
 
+pytestmark = pytest.mark.slow
+
 
 def test_ec2_answers_what_a_trial_asks(site: Site) -> None:
     site.aws.settings.stale_reads = 1.0

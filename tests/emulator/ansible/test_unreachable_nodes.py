@@ -8,6 +8,8 @@ import json
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 UNREACHABLE = 4  # ansible-playbook's exit code
 TERRAFORM_INVENTORY = {
     "evernat_hosts": {

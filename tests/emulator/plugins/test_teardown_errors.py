@@ -12,6 +12,8 @@ from tests.support.snapshots.calls import Account
 from tests.support.snapshots.pairs import site
 from tests.support.snapshots.single_az import NETWORK
 
+pytestmark = pytest.mark.slow
+
 # The error that is easiest to mistake for success: some resource is not found, but not the one in the request.
 ENI_NOT_FOUND, SUBNET_NOT_FOUND = "InvalidNetworkInterfaceID.NotFound", "InvalidSubnetID.NotFound"
 
