@@ -460,7 +460,8 @@ class Lab:
 
         They boot after this returned. Those that an Auto Scaling group is about to replace stay as they are.
         """
-        now, instances = time.monotonic(), self.aws.snapshot().instances
+        now, interfaces = time.monotonic(), self.aws.snapshot().interfaces.values()
+        attached = [each.attachment.instance_id for each in interfaces if each.attachment]  # also while detaching
         scaled = {key: state for group in self.aws.groups().values() for key, state in group.instances.items()}
         stopped = [
             instance_id
@@ -469,7 +470,7 @@ class Lab:
         ]
         self._stopped = {instance_id: self._stopped.get(instance_id, now) for instance_id in stopped}
         for instance_id, since in self._stopped.items():
-            if now - since >= (STOPPED_FOR if len(instances[instance_id].interfaces) == 1 else STOPPED_WITH_TWO_FOR):
+            if now - since >= (STOPPED_FOR if attached.count(instance_id) == 1 else STOPPED_WITH_TWO_FOR):
                 self.ec2.start_instances(InstanceIds=[instance_id])
 
     def instance_state(self, instance_id: str) -> str:
