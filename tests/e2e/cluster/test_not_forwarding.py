@@ -108,7 +108,7 @@ def test_clients_that_are_cut_off_are_noticed(pair: PairUnderTest, way: str) -> 
             assert words in trouble["text"] + trouble["remedy"], trouble
             assert trouble["level"] == "critical"
             metrics = pair.run(holder, "evernat", "metrics")
-            assert f'evernat_trouble{{pair="nat",kind="{KIND}",level="critical"}} 1\n' in metrics
+            assert f'evernat_trouble{{{pair.labels},kind="{KIND}",level="critical"}} 1\n' in metrics
             wait_for("the standby says it", lambda: bool(named(pair, pair.standby)), SECONDS, lambda: "it does not")
             run = pair.playbook("verify", check=False)
             assert run.rc != 0

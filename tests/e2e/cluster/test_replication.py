@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import time
 
-from lab.account import PRIVATE_CIDR
+from lab.account import CLIENT_ADDRESS, PRIVATE_CIDR
 from lab.cluster import wait_for
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.topologies import BOTH
@@ -59,12 +59,13 @@ def test_a_holder_that_boots_and_serves_again_leaves_no_dead_connections_to_the_
         now = time.monotonic()
         traffic.wait_until_flowing(now + LIMIT, since=now, probes=50)
         wait_for_replica(pair, standby, LONG)
+        assert f"src={CLIENT_ADDRESS} " in pair.run(standby, "conntrackd", "-e")
         pair.lab.power_cut(holder)
         traffic.stop()
     pair.lab.power_on(holder)
     wait_for(
         f"the replica on {standby} has forgotten them",
-        lambda: pair.replica(standby) == 0,
+        lambda: f"src={CLIENT_ADDRESS} " not in pair.run(standby, "conntrackd", "-e"),
         LIMIT,
         lambda: f"held by {pair.holder}; replica: {pair.run(standby, 'conntrackd', '-e')}",
     )

@@ -43,7 +43,7 @@ def wait_for_state(pair: PairUnderTest, instance_id: str, state: str) -> None:
 
 def changes_since(pair: PairUnderTest, mark: int) -> list[Call]:
     """What the hosts changed in EC2."""
-    return [call for call in pair.lab.aws.calls.mutating(mark) if call.host.startswith("i-")]
+    return [call for call in pair.writes_since(mark) if call.host.startswith("i-")]
 
 
 def stopped_since(pair: PairUnderTest, mark: int) -> list[str]:

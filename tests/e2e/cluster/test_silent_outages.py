@@ -176,7 +176,7 @@ def test_an_outage_is_reported_within_two_minutes(pair: PairUnderTest, name: str
             assert failed > 0
             metrics = pair.run(host, "evernat", "metrics")
             kind = "not-forwarding" if cut is no_way_out else "cut-off"
-            assert f'evernat_trouble{{pair="nat",kind="{kind}",level="critical"}} 1\n' in metrics
+            assert f'evernat_trouble{{{pair.labels},kind="{kind}",level="critical"}} 1\n' in metrics
         wait_for("it is over", lambda: not told(pair, host), SECONDS, lambda: str(told(pair, host)))
     assert moves == [], "a move would not help"
 

@@ -11,8 +11,6 @@ from typing import Any
 
 import pytest
 
-from lab.aws.calls import Call
-from lab.aws.stale import tags_addresses
 from lab.lab import CHECK_IP_ADDRESS
 from lab.topologies import ELASTIC_IP, ENI
 from lab.vpc.fabric import API_NETWORK
@@ -219,13 +217,8 @@ def check_named(pair: PairUnderTest, names: list[str]) -> None:
             planted.enter_context(TROUBLES[name][0](pair))
         mark = pair.lab.aws.calls.mark()
         run: Any = pair.playbook("verify", check=False)
-        writes = [call for call in pair.lab.aws.calls.mutating(mark) if not is_lease(call)]
+        writes = pair.writes_since(mark)
         assert writes == [], "verify writes nothing"
     assert run.rc != 0
     lines = failures(run.output)
     assert [name for name, text in expected.items() if not any(text in line for line in lines)] == [], run.tail(100)
-
-
-def is_lease(call: Call) -> bool:
-    """Return whether a node tags its Elastic IP, as it does while its peer is unreachable."""
-    return call.host != "operator" and tags_addresses(call.action, call.params)

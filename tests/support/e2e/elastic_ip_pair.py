@@ -28,6 +28,7 @@ class ElasticIpPair(PairUnderTest):
     resource, watcher = f"eip-{HOME}", f"watch-{HOME}"
     suffix = f"-{HOME}"
     what = f"the Elastic IP of {HOME}"
+    labels = f'pair="nat",home="{HOME}"'
     failover_calls = "move the Elastic IP and its routes"
     forget = "--refresh"  # --cleanup would restart a resource that has just migrated
 

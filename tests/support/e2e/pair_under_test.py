@@ -8,7 +8,9 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from lab.aws.calls import Call
 from lab.aws.snapshot import InterfaceRecord
+from lab.aws.stale import tags_addresses
 from lab.lab import Lab, LabSettings
 from lab.pair import Pair
 from lab.services import MOVE_LIMIT
@@ -23,6 +25,7 @@ class PairUnderTest(Pair):
     resource, watcher = "eni", "watch"  # the IDs of the Pacemaker resources
     what = "the floating ENI"  # how messages refer to the resource
     failover_calls = "attach and detach the ENI"  # and to what a failover does
+    labels = 'pair="nat"'  # of its metrics
 
     def elastic_ip(self) -> str:
         return self.lab.elastic_ip()
@@ -38,6 +41,11 @@ class PairUnderTest(Pair):
     def switch_over(self, to: str) -> float:
         """Make this instance the active node, as an operator does. Return the monotonic time of the request."""
         return self.lab.switch_over(to, time.monotonic() + MOVE_LIMIT)
+
+    def writes_since(self, mark: int) -> list[Call]:
+        """Return the writes to AWS, except the lease that a node stores on its Elastic IP while its peer is silent."""
+        calls = self.lab.aws.calls.mutating(mark)
+        return [call for call in calls if call.host == "operator" or not tags_addresses(call.action, call.params)]
 
     def prepare(self) -> None:
         """Wait for the state in which a test starts."""
