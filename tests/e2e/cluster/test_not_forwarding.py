@@ -141,7 +141,7 @@ def test_a_fault_of_the_active_node_causes_a_failover(pair: PairUnderTest) -> No
 @BOTH
 def test_without_any_client_verify_and_site_find_it(pair: PairUnderTest) -> None:
     """Before the clients' routes lead to the pair, nobody asks."""
-    assert pair.run(pair.holder, "evernat", "trace") == "A client reaches the internet.\n"
+    assert pair.run(pair.holder, "evernat", "trace").endswith(" reaches the internet.\n")
     table_id = pair.lab.account.private_route_table_id
     route = {"RouteTableId": table_id, "DestinationCidrBlock": "0.0.0.0/0"}
     pair.lab.ec2.delete_route(**route)

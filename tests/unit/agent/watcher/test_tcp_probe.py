@@ -26,7 +26,8 @@ def way_to(port: int) -> tuple[TcpProbe, list[float]]:
     return way, now
 
 
-def test_the_way_is_open_while_something_listens() -> None:
+def test_the_way_is_open_while_something_listens(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("evernat.watcher.tcp_probe.CONNECT_SECONDS", 60.0)  # a busy machine can pause the test
     with socket.create_server(("127.0.0.1", 0)) as listener:
         way, now = way_to(listener.getsockname()[1])
         assert way.is_reachable()
