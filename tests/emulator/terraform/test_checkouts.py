@@ -15,7 +15,7 @@ import pytest
 from lab import ROOT
 from tests.support.terraform.deployment import deployment
 
-pytestmark = pytest.mark.usefixtures("installed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
 SHIPPED = ("agent/*.py", "meta/*.yml", ":(glob)playbooks/*.yml", "plugins", "roles", "terraform/host/*.py", ":!*.md")
 STRAY = ("roles/.DS_Store", "meta/.terragrunt-source-manifest", "agent/._main.py", "roles/cluster/files/bin/evernat~")
 

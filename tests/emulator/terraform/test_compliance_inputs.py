@@ -20,7 +20,7 @@ from lab.aws.access import client
 from lab.aws.settings import DEBIAN_12_AMI
 from tests.support.terraform.deployment import Deployment, Expression, Network, deployment
 
-pytestmark = pytest.mark.usefixtures("installed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
 DEFAULT_TAGS = {f"Company{number}": str(number) for number in range(12)}  # an S3 object takes ten
 PROVIDER = f'provider "aws" {{\n  default_tags {{\n    tags = {json.dumps(DEFAULT_TAGS)}\n  }}\n}}\n'
 KEY = "arn:aws:kms:eu-west-1:123456789012:key/11111111-2222-3333-4444-555555555555"

@@ -10,7 +10,7 @@ import pytest
 
 from tests.support.terraform.deployment import Deployment, Network, deployment
 
-pytestmark = pytest.mark.usefixtures("installed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
 
 
 def write(root: Deployment, net: Network, **changes: dict) -> None:

@@ -11,7 +11,7 @@ import pytest
 from lab.aws import Fault
 from tests.support.terraform.deployment import Deployment, Expression, Network, deployment
 
-pytestmark = pytest.mark.usefixtures("installed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
 NETWORK = ("aws_route", "aws_network_interface", "aws_eip")
 
 

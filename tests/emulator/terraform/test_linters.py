@@ -47,6 +47,7 @@ def test_tflint_has_no_finding(folder: Path) -> None:
     run(program(tofu.install_tflint), f"--chdir={folder}", config, "--call-module-type=none", "--no-color", *one_file)
 
 
+@pytest.mark.slow
 def test_checkov_parses_every_file_and_its_findings_are_exactly_the_waivers(tmp_path: Path) -> None:
     """Scan a copy without the waivers, so that one that is no longer needed also fails."""
     checkov = program(tofu.install_checkov)

@@ -21,7 +21,7 @@ from lab.aws.calls import Call
 from tests.support.terraform import migration
 from tests.support.terraform.tofu import Tofu, copy_module, tofu
 
-pytestmark = pytest.mark.usefixtures("installed")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
 OPTIONS = ("-no-color", "-parallelism=60")
 ROUTE_CALLS = ("CreateRoute", "ReplaceRoute", "DeleteRoute")
 # For each VPC, the instance that becomes active on each ENI for client traffic.
