@@ -77,10 +77,12 @@ WAYS: dict[str, tuple[Callable[[PairUnderTest], AbstractContextManager[None]], s
 
 @contextmanager
 def opted_out(pair: PairUnderTest) -> Iterator[None]:
-    """Set the parameter that `cluster_path_failover: false` sets."""
+    """Set the parameter that `cluster_path_failover: false` sets, in the role's set. `site` would remove a new one."""
 
     def change(*options: str) -> None:
-        pair.run(pair.holder, "crm_resource", f"--resource={pair.watcher}", *options)
+        pair.run(
+            pair.holder, "crm_resource", f"--resource={pair.watcher}", f"--set-name={pair.watcher}-params", *options
+        )
         pair.run(pair.holder, "crm_resource", "--wait")
 
     change("--set-parameter=path_failover", "--parameter-value=false")
