@@ -71,6 +71,13 @@ class PlaybookRun:
         return "\n".join(self.output.splitlines()[-lines:])
 
 
+def amazon_tarball(bundle: Path = BUNDLE) -> Path:
+    """Return the tarball of amazon.aws. Raise LookupError outside the virtualenv of lab/bootstrap.sh."""
+    for tarball in bundle.glob("amazon-aws-*.tar.gz"):
+        return tarball
+    raise LookupError("This needs the tarball of amazon.aws, which ./tests/run provides. Run: ./tests/run FILE")
+
+
 def install_collection(target: Path, bundle: Path, source: Path = ROOT) -> None:
     """Build the collection's tarball and install it, with amazon.aws's, into `target`: no network is needed.
 
@@ -80,7 +87,7 @@ def install_collection(target: Path, bundle: Path, source: Path = ROOT) -> None:
     work = target / "build"
     work.mkdir(parents=True)
     _galaxy(target, "build", "--output-path", str(work), str(source))
-    install_tarballs(target, [*bundle.glob("amazon-aws-*.tar.gz"), *work.glob("evernat-aws-*.tar.gz")])
+    install_tarballs(target, [amazon_tarball(bundle), *work.glob("evernat-aws-*.tar.gz")])
 
 
 def install_tarballs(target: Path, tarballs: list[Path]) -> None:

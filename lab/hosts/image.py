@@ -129,8 +129,9 @@ class ImageError(Exception):
 
 
 def cache_root() -> Path:
-    """Where images are kept: `$EVERNAT_CACHE`, by default /var/cache/evernat-lab."""
-    return Path(os.environ.get("EVERNAT_CACHE") or "/var/cache/evernat-lab")
+    """Return the directory for images and tools: `$EVERNAT_CACHE`, with the same defaults as lab/bootstrap.sh."""
+    of_user = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
+    return Path(os.environ.get("EVERNAT_CACHE") or (of_user if os.geteuid() else Path("/var/cache")) / "evernat-lab")
 
 
 def ensure(release: str) -> Path:

@@ -4,16 +4,15 @@
 
 from __future__ import annotations
 
-import os
 import re
 import subprocess
-from pathlib import Path
 
 import pytest
 import yaml
 
 from lab import ROOT
 from lab.hosts import image
+from lab.hosts.image import cache_root
 
 ROLE = ROOT / "roles" / "monitoring"
 PACKAGES = yaml.safe_load((ROLE / "vars" / "main.yml").read_text())["__monitoring_packages"]
@@ -21,7 +20,7 @@ PACKAGES = yaml.safe_load((ROLE / "vars" / "main.yml").read_text())["__monitorin
 
 def files_of(release: str, package: str) -> str:
     """The list of what is in a release's package. All of the role's are fetched at once, and kept in the cache."""
-    cache = Path(os.environ.get("EVERNAT_CACHE", "/var/cache/evernat-lab")) / "packages" / release
+    cache = cache_root() / "packages" / release
     known = cache / f"{package}.list"
     if not known.exists():
         for folder in ("lists/partial", "archives/partial"):

@@ -15,6 +15,7 @@ import pytest
 import yaml
 
 from lab import ROOT
+from lab.operator import amazon_tarball
 from tests.support.import_paths import amazon_aws
 
 AGENTS = ROOT / "agent"
@@ -65,5 +66,5 @@ def test_the_range_of_amazon_aws_ends_with_the_newest_that_is_tested() -> None:
     found = re.fullmatch(r">=(\d+\.\d+)\.0,<(\d+)\.0\.0", galaxy()["dependencies"]["amazon.aws"])
     assert found
     newest = int(found[2]) - 1
-    assert as_numbers(load(AMAZON / "galaxy.yml")["version"])[0] == newest
+    assert as_numbers(amazon_tarball().name.removeprefix("amazon-aws-").removesuffix(".tar.gz"))[0] == newest
     assert f"amazon.aws {found[1]} to {newest}." in (ROOT / "README.md").read_text()

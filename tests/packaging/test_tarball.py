@@ -20,7 +20,7 @@ import pytest
 import yaml
 from packaging.version import Version
 
-from lab.operator import BUNDLE, install_tarballs
+from lab.operator import amazon_tarball, install_tarballs
 from release.tarball import FILES, MANIFEST, ROOT, build, normalised
 
 MOMENT = 1_700_000_000
@@ -79,7 +79,7 @@ def tarball(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def installed(tarball: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A path that holds this collection and amazon.aws, installed from tarballs, and nothing else."""
     target = tmp_path_factory.mktemp("collections")
-    install_tarballs(target, [*BUNDLE.glob("amazon-aws-*.tar.gz"), tarball])
+    install_tarballs(target, [amazon_tarball(), tarball])
     return target
 
 

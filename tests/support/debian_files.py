@@ -4,16 +4,15 @@
 
 from __future__ import annotations
 
-import os
 import subprocess
 from pathlib import Path
 
-from lab.hosts.image import locked
+from lab.hosts.image import cache_root, locked
 
 
 def unpacked(package: str) -> Path:
     """Return the root of an extracted Debian package. Download it with apt unless it is cached."""
-    cache = Path(os.environ.get("EVERNAT_CACHE", "/var/cache/evernat-lab")) / "packages"
+    cache = cache_root() / "packages"
     root = cache / package
     if (root / "complete").exists():
         return root

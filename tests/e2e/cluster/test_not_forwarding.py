@@ -77,7 +77,7 @@ WAYS: dict[str, tuple[Callable[[PairUnderTest], AbstractContextManager[None]], s
 
 @contextmanager
 def opted_out(pair: PairUnderTest) -> Iterator[None]:
-    """Set the parameter that `cluster_path_failover: false` sets, in the role's set. `site` would remove a new one."""
+    """Set the parameter that `cluster_path_failover: false` sets, in the role's own set of attributes."""
 
     def change(*options: str) -> None:
         pair.run(

@@ -8,7 +8,7 @@ import pytest
 
 from lab.topologies import ENI
 from tests.support.e2e.pair_under_test import PairUnderTest
-from tests.support.e2e.topologies import BOTH
+from tests.support.e2e.topologies import BOTH, ENI_ONLY
 from tests.support.e2e.trials import TRIED, Killed, beyond_the_policy, left_of_trial, tried
 
 
@@ -70,7 +70,9 @@ def test_a_setting_that_costs_connections_is_named(pair: PairUnderTest, setting:
     assert setting in run.output
 
 
+@ENI_ONLY
 def test_a_pair_that_is_cut_off_is_refused_or_shown_as_it_is(pair: PairUnderTest) -> None:
+    """With Elastic IP failover, each node has its own ENI, so the first switchover would end the outage."""
     eni = pair.nat_interface().id
     pair.lab.ec2.modify_network_interface_attribute(NetworkInterfaceId=eni, SourceDestCheck={"Value": True})
     try:

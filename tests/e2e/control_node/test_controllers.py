@@ -29,7 +29,7 @@ from lab.hosts import image
 from lab.hosts.host import File, Host
 from lab.lab import CHECK_IP_ADDRESS, CHECK_IP_NAME, QUICK_DELAYS, Lab, LabSettings
 from lab.netns import enter
-from lab.operator import BUNDLE, changed_in
+from lab.operator import amazon_tarball, changed_in
 from lab.vpc.fabric import SERVER_ADDRESSES
 from tests.support.docs import manual
 from tests.support.e2e.registries import GIT, NAMES, Registries
@@ -112,7 +112,7 @@ def wheels(release: str, folder: Path) -> Path:
 @contextmanager
 def registries(lab: Lab, release: str, folder: Path) -> Iterator[None]:
     """In the lab's internet, under their names."""
-    tarballs = list(BUNDLE.glob("amazon-aws-*.tar.gz"))
+    tarballs = [amazon_tarball()]
     app = Registries(wheels(release, folder / "wheels"), tarballs, snapshot(folder))
     certificate = tls.make_cert(tls.make_ca(lab.state / "ca"), NAMES, label="registries")
     socket_ = bound_socket(REGISTRIES_ADDRESS, 443, lab.fabric.internet_netns)
