@@ -48,7 +48,7 @@ daemon.main(lambda level, **fields: print(json.dumps(fields, default=str), flush
 """
 
 
-@pytest.fixture(scope="module", params=["elastic_ip"])  # CI has no time for the other CLUSTERS
+@pytest.fixture(scope="module", params=["elastic_ip"])
 def folder(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
     return render_nat64(CLUSTERS[request.param], tmp_path_factory.mktemp("files"), router_egress=EGRESS)
 

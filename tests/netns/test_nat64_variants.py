@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test NAT64 on the data paths that CI has no time for, and with the egress filter. This needs no VM."""
+"""Test NAT64 on the other data paths, and with the egress filter. This needs no VM."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run a fixed set of seeds, which takes about two minutes of CPU time. The suite `simulation` runs 20,000."""
+"""Run a fixed set of seeds, which takes about two minutes of CPU time. The suite `seeds` runs 10,000."""
 
 import pytest
 
