@@ -31,8 +31,9 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         wanted = config.getoption("topology")
         return topology(item) in (marker.args if marker else (ELASTIC_IP,)) and wanted in (None, topology(item))
 
-    kept = [item for item in items if topology(item) is None or applies(item)]
-    items[:] = sorted(kept, key=lambda item: topology(item) == ENI)
+    omitted = {item for item in items if topology(item) and not applies(item)}
+    config.hook.pytest_deselected(items=list(omitted))
+    items[:] = sorted((item for item in items if item not in omitted), key=lambda item: topology(item) == ENI)
 
 
 @pytest.fixture(scope="package", params=[ELASTIC_IP, ENI])

@@ -82,6 +82,8 @@ def test_cloud_init_leaves_an_interface_alone_that_comes_and_goes(pair: PairUnde
     wait_until("it comes", lambda: "ens7" in links(), STATE_LIMIT, links)
     lab.ec2.detach_network_interface(AttachmentId=attached["AttachmentId"])
     wait_until("it goes", lambda: "ens7" not in links(), STATE_LIMIT, links)
+    detached = lab.ec2.get_waiter("network_interface_available")
+    detached.wait(NetworkInterfaceIds=[interface], WaiterConfig={"Delay": 1, "MaxAttempts": 60})
     lab.ec2.delete_network_interface(NetworkInterfaceId=interface)
     time.sleep(2)  # udev calls others a moment later
     found = [each for each in journal.entries(pair.journal(instance, began)) if each.moment >= began]
