@@ -6,11 +6,10 @@ from __future__ import annotations
 
 import itertools
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import cached_property
-from typing import Any
 
 from lab.aws.snapshot import InterfaceRecord
 from lab.cluster import ClusterState, wait_for
@@ -71,7 +70,7 @@ class ElasticIpPair(PairUnderTest):
         targets = [
             call.params["NetworkInterfaceId"]
             for call in self.lab.aws.calls.mutating(mark)
-            if (call.action, call.outcome) == ("AssociateAddress", "ok") and call.host != "operator"
+            if call.action == "AssociateAddress" and call.host != "operator"
         ]
         interfaces = self.lab.aws.snapshot().interfaces
         _, *changes = (target for target, _ in itertools.groupby([before, *targets]))
@@ -107,12 +106,12 @@ class ElasticIpPair(PairUnderTest):
 
 
 @contextmanager
-def build(name: str, variables: Mapping[str, Any] | None = None) -> Iterator[ElasticIpPair]:
-    """Deploy a cluster with these variables in a new lab, and remove everything at the end."""
+def build(name: str) -> Iterator[ElasticIpPair]:
+    """Deploy a cluster in a new lab, and remove everything at the end."""
     with Lab(LabSettings(name=name, delays=DELAYS)) as lab:
         pair = ElasticIpPair(lab)
         pair.install()
-        pair.set_variables({"provision_failover": ELASTIC_IP, **(variables or {})})
+        pair.set_variables({"provision_failover": ELASTIC_IP})
         pair.playbook("site")
         pair.elastic_ip()  # read it before a test changes the account
         yield pair
