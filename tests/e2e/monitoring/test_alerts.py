@@ -174,7 +174,7 @@ def test_events_arrive_without_a_writable_disk(watched: Watched, state: str) -> 
     pair, told, standby = watched.pair, watched.webhook.told, watched.pair.standby
     before = len(told)
     with disk.trouble(pair.lab.hosts[standby], state, ["/var/lib/evernat"]):
-        pair.run(standby, "evernat", "move", timeout=PATIENCE)
+        pair.switch_over(standby)
         wait_for("the event arrives", lambda: "serves" in [each["event"] for each in told[before:]], PATIENCE,
                  lambda: pair.run(standby, "evernat", "status", check=False))  # fmt: skip
         assert f"/var/lib/evernat/events is {state}" in pair.run(standby, "evernat", "status", check=False)
