@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import re
 import select
 import socket
 import time
@@ -13,6 +14,7 @@ from contextlib import contextmanager
 import pytest
 
 from lab import netns
+from lab.topologies import ENI
 from lab.vpc import icmp
 from lab.vpc.fabric import SERVER_ADDRESSES
 from plugins.module_utils._traffic.protocol import ECHO_PORT
@@ -67,9 +69,17 @@ def is_silent(namespace: str, kind: socket.SocketKind, address: str, port: int) 
     return False
 
 
+def dropped(pair: PairUnderTest) -> int:
+    """Return the number of packets to the floating ENI's address that the active node's own rules have dropped."""
+    listing = pair.run(pair.holder, "iptables", "--table=filter", "-nvxL", "evernat-input")
+    (count,) = re.findall(rf"^ *(\d+) +\d+ +DROP .*{re.escape(pair.nat_address())} *$", listing, re.MULTILINE)
+    return int(count)
+
+
 @pytest.mark.parametrize("kind", [socket.SOCK_STREAM, socket.SOCK_DGRAM], ids=["tcp", "udp"])
 def test_unsolicited_packets_reach_neither_nodes_nor_clients(pair: PairUnderTest, kind: socket.SocketKind) -> None:
     lab = pair.lab
+    before = dropped(pair) if pair.topology == ENI else 0  # the rules of Elastic IP failover count no drops
     with (
         packets_from(lab.fabric.namespace(pair.holder), STRANGER) as arrived,
         packets_from(lab.fabric.namespace("client"), STRANGER) as caught,
@@ -78,6 +88,7 @@ def test_unsolicited_packets_reach_neither_nodes_nor_clients(pair: PairUnderTest
             assert is_silent(lab.fabric.internet_netns, kind, pair.elastic_ip(), port)
     assert caught == []
     assert len(arrived) >= len(PORTS), "not all packets have reached the active node"
+    assert pair.topology != ENI or dropped(pair) - before >= len(PORTS), "not all packets were dropped"
 
 
 def test_path_mtu_discovery_reaches_the_client(pair: PairUnderTest) -> None:

@@ -16,6 +16,7 @@ import pytest
 from lab import netns
 from lab.account import PRIVATE_CIDR, VPC_CIDR
 from lab.cluster import wait_for
+from lab.topologies import ENI
 from lab.vpc.fabric import SERVER_ADDRESSES
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.problems import INSTALL, failures, on_holder
@@ -143,7 +144,8 @@ def test_a_fault_of_the_active_node_causes_a_failover(pair: PairUnderTest) -> No
 @BOTH
 def test_without_any_client_verify_and_site_find_it(pair: PairUnderTest) -> None:
     """Before the clients' routes lead to the pair, nobody asks."""
-    assert pair.run(pair.holder, "evernat", "trace").endswith(" reaches the internet.\n")
+    client = "A client" if pair.topology == ENI else "A client of nat-a"
+    assert pair.run(pair.holder, "evernat", "trace") == f"{client} reaches the internet.\n"
     table_id = pair.lab.account.private_route_table_id
     route = {"RouteTableId": table_id, "DestinationCidrBlock": "0.0.0.0/0"}
     pair.lab.ec2.delete_route(**route)

@@ -8,6 +8,7 @@ import time
 
 from lab.account import CLIENT_ADDRESS, PRIVATE_CIDR
 from lab.cluster import wait_for
+from lab.topologies import ENI
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.topologies import BOTH
 
@@ -63,9 +64,16 @@ def test_a_holder_that_boots_and_serves_again_leaves_no_dead_connections_to_the_
         pair.lab.power_cut(holder)
         traffic.stop()
     pair.lab.power_on(holder)
+
+    def is_forgotten() -> bool:
+        if pair.topology == ENI:
+            return pair.replica(standby) == 0
+        # The peer's own multicast flows on the tunnel are replicated too.
+        return f"src={CLIENT_ADDRESS} " not in pair.run(standby, "conntrackd", "-e")
+
     wait_for(
         f"the replica on {standby} has forgotten them",
-        lambda: f"src={CLIENT_ADDRESS} " not in pair.run(standby, "conntrackd", "-e"),
+        is_forgotten,
         LIMIT,
         lambda: f"held by {pair.holder}; replica: {pair.run(standby, 'conntrackd', '-e')}",
     )

@@ -115,7 +115,7 @@ TROUBLES: dict[str, tuple[Trouble, str]] = {
         source_dest_check(primary_interface),
         "the source/dest check is on: EC2 drops forwarded packets on eni-",
     ),
-    "the Elastic IP is off": (no_elastic_ip, "the interface has no Elastic IP on 10.0.1."),
+    "the Elastic IP is off": (no_elastic_ip, "the interface has no Elastic IP on {address},"),
     "AWS tracks the flows": (tracked_flows, "AWS leaves UDP untracked, and should leave TCP and UDP"),
     "a host may not attach": (missing_permission, "role is denied ec2:AttachNetworkInterface on arn:aws:ec2:"),
     "a host has no way to EC2": (
@@ -156,7 +156,6 @@ WITH_ELASTIC_IP = {
     "the Elastic IP is off": "it is not associated with any node",
     "a host may not attach": "role is denied ec2:ReplaceRoute on arn:aws:ec2:",
     "a host has no way to EC2": "is not permitted or not able to move the Elastic IP and its routes",
-    "the standby does not hear the interface": "the node attribute barred of nat-",
 }
 # Only the floating ENI's replies leave through the node's primary ENI.
 OF_FLOATING_ENI = {"a host's own source/dest check is on"}
@@ -207,7 +206,7 @@ def test_verify_names_one_alone(pair: PairUnderTest, name: str) -> None:
 
 
 def check_named(pair: PairUnderTest, names: list[str]) -> None:
-    expected = {name: TROUBLES[name][1] for name in names}
+    expected = {name: TROUBLES[name][1].format(address=pair.nat_address()) for name in names}
     with ExitStack() as planted:
         if pair.topology == ELASTIC_IP:
             expected = {name: WITH_ELASTIC_IP.get(name, text) for name, text in expected.items()}
