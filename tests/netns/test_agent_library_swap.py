@@ -8,7 +8,6 @@ import json
 import os
 import signal
 import subprocess
-import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -17,6 +16,7 @@ import pytest
 
 from lab.operator import BUNDLE, Operator, install_collection
 from lab.released import RELEASES
+from tests.support.emulator.stubbed_cluster import VARIABLES
 from tests.support.netns.agent_world import install_agent
 from tests.support.netns.released_agent import install_released
 
@@ -31,16 +31,6 @@ PLAY = """
       register: __cluster_wanted
     - include_role: {name: evernat.aws.cluster, tasks_from: configure/agents.yml}
 """
-VARIABLES = {
-    "ansible_python_interpreter": sys.executable,
-    "cluster_name": "nat",
-    "cluster_nodes": [{"name": "nat-a", "address": "10.0.1.10"}, {"name": "nat-b", "address": "10.0.1.11"}],
-    "cluster_region": "eu-west-1",
-    "cluster_eni_id": "eni-0123456789abcdef0",
-    "cluster_eni_mac": "02:00:00:00:00:01",
-    "cluster_eni_ip": "10.0.1.100",
-    "cluster_subnet_cidr": "10.0.1.0/24",
-}
 STEP = 0.004  # seconds; a process takes some 70 ms
 PROCESSES = 30
 

@@ -24,8 +24,9 @@ from lab.vpc.fabric import OPERATOR_ADDRESS
 from lab.webhook import URL, Webhook
 from tests.faults.injectors import REGISTRY
 from tests.faults.scene import Scene
+from tests.faults.services.stage import DELAYS
 from tests.support import prometheus as server
-from tests.support.e2e.elastic_ip_pair import DELAYS, ElasticIpPair
+from tests.support.e2e.elastic_ip_pair import ElasticIpPair
 from tests.support.e2e.names import lab_name
 from tests.support.e2e.problems import on_host
 

@@ -8,18 +8,17 @@ import itertools
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import replace
 from functools import cached_property
 
 from lab.aws.snapshot import InterfaceRecord
 from lab.cluster import ClusterState, wait_for
-from lab.lab import QUICK_DELAYS, Lab, LabError, LabSettings
+from lab.lab import Lab, LabError, LabSettings
 from lab.services import Services
 from lab.topologies import ELASTIC_IP
+from tests.faults.services.stage import DELAYS
 from tests.support.e2e.pair_under_test import PairUnderTest
 
 HOME = "nat-a"  # the preferred node, after which the egress IP is named
-DELAYS = replace(QUICK_DELAYS, api=0.05, association=1.0, route=1.0)
 
 
 class ElasticIpPair(PairUnderTest):
