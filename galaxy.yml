@@ -26,6 +26,7 @@ build_ignore:
   - terraform
   - tests
   - tools
+  - nat-test-*
   - .checkov.yaml
   - .ci
   - .git

@@ -319,6 +319,10 @@ class Lab:
 
     # -- facts
 
+    def routed_vpc(self, snapshot: Snapshot) -> str:
+        """Return the ID of the one VPC that carries packets."""
+        return self.account.vpc_id
+
     def interface(self, address: str = "") -> InterfaceRecord:
         """The floating interface as AWS has it; of several pairs' by its address.
 
@@ -632,6 +636,10 @@ class _Realiser(Hooks):
         host = self._lab.hosts.get(instance_id)
         return host is None or instance_id in self._lab.frozen or not host.is_on()
 
+    def console_output(self, instance_id: str) -> str:
+        host = self._lab.hosts.get(instance_id)
+        return "" if host is None else host.console()
+
     def image_create(self, image_id: str, instance_id: str) -> None:
         """An instance without a host (somebody else's) has nothing to copy."""
         source = self._lab.aws.snapshot().instances[instance_id]
@@ -649,7 +657,7 @@ class _Realiser(Hooks):
 
     def network_changed(self, snapshot: Snapshot) -> None:
         if hasattr(self._lab, "account"):
-            self._lab.fabric.apply(network_of(snapshot, self._lab.account.vpc_id))
+            self._lab.fabric.apply(network_of(snapshot, self._lab.routed_vpc(snapshot)))
 
 
 def api_names(region: str) -> list[str]:

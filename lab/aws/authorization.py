@@ -235,6 +235,8 @@ def resources(service: str, action: str, parameters: Parameters, backend: Any) -
     """What a call touches, as the Service Authorization Reference lists it; "*" where there is no resource level."""
     if service == "sns":
         return [Resource(parameters.get("TopicArn", "*"))]
+    if (service, action) == ("sts", "AssumeRole"):
+        return [Resource(parameters.get("RoleArn", "*"))]
     if service == "monitoring":
         names = [value for key, value in parameters.items() if key.partition(".")[0] in ("AlarmName", "AlarmNames")]
         arns = [cloudwatch.arn_of(backend.region_name, name) for name in names] or [parameters.get("ResourceARN", "*")]

@@ -33,6 +33,10 @@ class Hooks:
         """Whether the guest can't answer a polite detach: without power, or frozen."""
         return False
 
+    def console_output(self, instance_id: str) -> str:
+        """Return what the host has printed on its console."""
+        return ""
+
     def image_create(self, image_id: str, instance_id: str) -> None:
         """Copy the disk of an instance, running or stopped. `available` is told after this returned."""
 

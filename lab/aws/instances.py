@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import base64
 import copy
 import threading
 from functools import partial
@@ -14,6 +15,7 @@ from moto.core.utils import utcnow
 from moto.ec2.models.iam_instance_profile import IamInstanceProfileAssociation
 from moto.ec2.models.instance_types import INSTANCE_TYPES
 from moto.ec2.models.instances import Instance, InstanceBackend, StateReason
+from moto.ec2.responses.general import General
 from moto.ec2.responses.instances import InstanceResponse
 from moto.iam.exceptions import NotFoundException
 
@@ -470,6 +472,14 @@ def respond_metadata_options(self: Any) -> ActionResult:
     return ActionResult({"InstanceId": get("InstanceId"), "InstanceMetadataOptions": options})
 
 
+def respond_console_output(self: Any) -> ActionResult:
+    """Return the host's own output. moto has a fixed text."""
+    self.error_on_dryrun()
+    instance, here = self.ec2_backend.get_instance(self._get_param("InstanceId")), world()
+    output = base64.b64encode((here.hook(here.hooks.console_output, instance.id) or "").encode()).decode()
+    return ActionResult({"InstanceId": instance.id, "Timestamp": utcnow(), "Output": output})
+
+
 def of_primary(name: str, default: Any = None) -> property:
     """An attribute of an instance that is its primary interface's; it has none once it is terminated."""
 
@@ -537,6 +547,7 @@ def apply() -> None:
     # ModifyInstanceAttribute of what belongs to an interface is refused when there are several.
     _respond_modify = replace(InstanceResponse, "modify_instance_attribute", respond_modify)
     replace(InstanceResponse, "modify_instance_metadata_options", respond_metadata_options)
+    replace(General, "get_console_output", respond_console_output)
     # The addresses, the groups and the one source/dest flag of an instance are its primary interface's.
     Instance.source_dest_check = of_primary("source_dest_check", True)  # type: ignore[assignment]
     Instance.security_groups = property(_get_groups, _set_groups)  # type: ignore[assignment]

@@ -81,7 +81,7 @@ class Host:
         name = {} if self._in_cloud else {"/etc/hostname": f"{self.hostname}\n"}
         self._supervisor = self._start(group, _archive({**(files or {}), **name}))
         try:
-            wait_until(f"host {self.key} starts its init", self._init_has_started, timeout, self._console)
+            wait_until(f"host {self.key} starts its init", self._init_has_started, timeout, self.console)
         except HostError:
             self.power_cut()
             raise
@@ -311,7 +311,7 @@ class Host:
 
     def _init_has_started(self) -> bool:
         if self._supervisor is not None and self._supervisor.poll() is not None:
-            raise HostError(f"host {self.key} did not start: {self._console()}")
+            raise HostError(f"host {self.key} did not start: {self.console()}")
         pid = self._init_pid()
         return pid is not None and _comm(pid) == "systemd"
 
@@ -322,7 +322,8 @@ class Host:
             return None
         return pid if pid in self.pids() else None  # the number may be somebody else's by now
 
-    def _console(self) -> str:
+    def console(self) -> str:
+        """Return the console output of the last boot."""
         return (self.state / "console.log").read_text(errors="replace").strip() or "nothing on the console"
 
     def _new_cgroup(self) -> Path:

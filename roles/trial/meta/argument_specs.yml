@@ -24,7 +24,7 @@ argument_specs:
       trial_faults:
         type: list
         elements: str
-        choices: [planned_move, reboot, crash, stop, hang]
+        choices: [planned_move, reboot, crash, stop, hang, terminate]
         default: [planned_move, reboot, crash, stop]
         description:
           - Faults to inject into the active instance, in this order.
@@ -33,6 +33,7 @@ argument_specs:
           - V(stop) is left out if the cluster has a Spot Instance, because EC2 does not stop those.
           - V(hang) causes a kernel panic, so the instance stays dead while EC2 reports it as running. With kdump, it reboots early. Where a panic is not
             possible, V(hang) freezes the services and takes the network links down.
+          - V(terminate) has EC2 terminate the instance, and waits for its automatic replacement for up to three times O(trial_timeout).
       trial_hang_seconds:
         type: int
         default: 120

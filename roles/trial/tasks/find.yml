@@ -20,6 +20,15 @@
     instance_ids: "{{ __trial_found.hosts | map(attribute='instance_id') | list }}"
   register: __trial_instances
 
+- name: Check that a terminated instance would be replaced
+  ansible.builtin.assert:
+    that: __trial_hosts | difference(__trial_scaling_groups) | length == 0
+    fail_msg: >-
+      trial_faults has terminate, but no Auto Scaling group would replace {{ __trial_hosts | difference(__trial_scaling_groups) | sort | join(' or ') }}.
+      Remove that fault, or set provision_replace_hosts to true and run the playbook site.
+    quiet: true
+  when: "'terminate' in __trial_faults"
+
 - name: Find the VPC's route tables
   amazon.aws.ec2_vpc_route_table_info:
     filters:

@@ -26,10 +26,17 @@ __trial_has_spot: >-
   {{ provision_spot | default(false) | bool or 'spot' in __trial_instances.instances | default([]) | map(attribute='instance_lifecycle', default='') | list }}
 # The instance ID of the node that gets the fault.
 __trial_active_instance_id: "{{ __trial_found.hosts | selectattr('name', 'equalto', __trial_active_node) | map(attribute='instance_id') | first }}"
+# The Auto Scaling group of each node that has one, and the instances that have replaced the node that got the fault.
+__trial_scaling_groups: >-
+  {{ __trial_instances.instances | map(attribute='tags') | selectattr('aws:autoscaling:groupName', 'defined')
+     | items2dict('Name', 'aws:autoscaling:groupName') }}
+__trial_replacements: >-
+  {{ __trial_members.auto_scaling_instances | default([]) | selectattr('lifecycle_state', 'equalto', 'InService') | map(attribute='instance_id')
+     | reject('equalto', __trial_active_instance_id) | list }}
 __trial_plan: "{{ __trial_faults | product(range(1, __trial_wanted.runs + 1)) }}"  # one [fault name, run number] per round
 __trial_runs_text: "{{ 'once' if __trial_wanted.runs == 1 else __trial_wanted.runs ~ ' times' }}"
 # Estimated durations, for the confirmation prompt.
-__trial_minutes_each: {planned_move: 1, reboot: 2, crash: 2, stop: 3, hang: "{{ 2 + __trial_wanted.hang_seconds // 60 }}"}
+__trial_minutes_each: {planned_move: 1, reboot: 2, crash: 2, stop: 3, terminate: 10, hang: "{{ 2 + __trial_wanted.hang_seconds // 60 }}"}
 __trial_minutes_all: "{{ 3 + __trial_wanted.runs * (__trial_faults | map('extract', __trial_minutes_each) | map('int') | sum + 1) }}"
 # Elastic IP failover: a "service" is an egress IP with its routes. It is named after its "home", the node that normally has it.
 # The rounds take turns among the services that have client route tables. __provision_result is the provision role's description of the cluster.
@@ -50,7 +57,7 @@ __trial_served: "{{ __trial_cluster_report.services | default([], true) | select
 # The problems that `evernat status` reports, without the kinds that the test ignores.
 __trial_troubles: >-
   {{ __trial_cluster_report.troubles | default([], true) | rejectattr('kind', 'in', ['updates', 'reboot', 'throttled', 'rights', 'events', 'no-nat']) | list }}
-__trial_fault_labels: {planned_move: planned move, reboot: reboot, crash: crash, stop: stop, hang: hang}
+__trial_fault_labels: {planned_move: planned move, reboot: reboot, crash: crash, stop: stop, hang: hang, terminate: terminate}
 __trial_type: "{{ __trial_wanted.instance_type or __trial_instances.instances[0].instance_type }}"
 __trial_plain_images: "{{ __trial_images.images | default([]) | rejectattr('tags.evernat:pair', 'defined') | list }}" # excludes images of configured nodes
 # The AMI for the test client and server if the NAT instances' AMI no longer exists. The Terraform module's default is Debian 13.

@@ -171,6 +171,10 @@ class Tofu:
         program = [*self._program[:-1], str(install_terraform())]
         return Tofu(program, self.folder, {**self._environment, "TF_REATTACH_PROVIDERS": attach})
 
+    def provider_variables(self) -> dict[str, str]:
+        """Return the environment variables with which another process of OpenTofu uses this provider."""
+        return {name: value for name, value in self._environment.items() if name.startswith(("TF_", "GO"))}
+
     def outputs(self) -> Any:
         return {name: each["value"] for name, each in json.loads(self("output", "-json")).items()}
 

@@ -1,0 +1,79 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A lab for the acceptance command, which creates its own VPC."""
+
+from __future__ import annotations
+
+import re
+import shutil
+from contextlib import ExitStack, contextmanager
+
+from lab.aws.settings import ACCOUNT_ID
+from lab.lab import OUT, LabSettings
+from lab.profiles import PROFILES
+from lab.vpc.fabric import OPERATOR_ADDRESS
+from tests.support.acceptance import User, inventory, user_credentials
+from tests.support.e2e.names import lab_name
+from tests.support.terraform.cluster import TofuLab
+
+STAGES = 10
+
+
+class AcceptanceLab(TofuLab):
+    """The newest VPC carries the packets. `more_files` has files for a node's disk, by its name's end."""
+
+    def __init__(self, settings):
+        super().__init__(settings)
+        self.more_files = {}
+
+    def routed_vpc(self, snapshot):
+        return [*snapshot.vpcs][-1]
+
+    def files_for(self, instance):
+        return {**super().files_for(instance), **self.more_files.get(instance.tags.get("Name", "")[-2:], {})}
+
+    def _make_client(self):
+        """Add none, because the command launches its own."""
+
+    def _boot(self, instance):
+        """Boot no host for the questions, which use only the API."""
+        if not re.search(r"-q\d\d", instance.tags.get("Name", "")):
+            super()._boot(instance)
+
+
+@contextmanager
+def user_on_lab(tool, folder, profile="default"):
+    """Yield a user and the lab. Afterwards, check that the account is unchanged and that the report can be shared."""
+    with ExitStack() as stack:
+        lab = stack.enter_context(AcceptanceLab(LabSettings(name=lab_name("acc"))))
+        settings = lab.aws.settings
+        settings.adopt(PROFILES[profile])
+        settings.elastic_ip_quota, settings.nat_gateway_delay, settings.image_delay = 4, 8.0, 8.0
+        credentials = user_credentials(lab.client, tool)
+        user = User(folder, {**lab.operator.environment, **credentials}, ["ip", "netns", "exec", lab.operator_netns])
+        if tool == "terraform":
+            stack.enter_context(user.with_opentofu(lab._endpoint, settings.region))
+        before = inventory(lab.client)
+        try:
+            yield user, lab
+        finally:
+            for report in folder.glob("nat-test-*.md"):
+                shutil.copy(report, OUT)
+        assert inventory(lab.client) == before
+        text, data = user.report()
+        assert "The endpoint was not AWS" in text
+        assert [each for each in (ACCOUNT_ID, OPERATOR_ADDRESS, *credentials.values()) if each in f"{text}{data}"] == []
+
+
+def assert_passed(user):
+    text, data = user.report()
+    assert [stage["result"] for stage in data["stages"]] == ["passed"] * STAGES
+    faults = data["trial"]["faults"]
+    assert {name: each["connections_alive"] for name, each in faults.items()} == dict.fromkeys(
+        ("terminate", "planned move", "crash"), 22
+    )
+    assert faults["crash"]["worst_ms"] > 1000
+    there, back = (each["addresses"] for each in data["bypass"].values())
+    assert (len(there), there[0], back) == (2, *faults["crash"]["addresses"], there[::-1])
+    assert "Launching a new EC2 instance" in text.partition("## AWS's delays")[2].partition("\n## ")[0]
+    return {answer["assumption"] for answer in data["answers"] if answer["holds"] is not True}

@@ -1,0 +1,224 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find and delete the resources of an acceptance run. This needs only the run's name, which is in their tags."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, field
+from functools import partial
+from typing import NamedTuple
+
+from botocore.exceptions import BotoCoreError, ClientError
+
+from tools.acceptance.account import DENIED_CODES, RUN_TAG, Account, Json, code_of, filters, tags_of
+
+# These have the cluster's name, which is the run's. The resources of `trial` and `bypass` may have no other tag.
+PRODUCT_TAGS = ["evernat:pair", "evernat:host", "evernat:trial", "evernat:gateway-for"]
+NAME_TAGS = [RUN_TAG, *PRODUCT_TAGS]
+GONE_STATES = ("terminated", "deleted", "deregistered", "DELETE_COMPLETE")
+BUSY_STATES = ("shutting-down", "deleting", "Delete in progress", "DELETE_IN_PROGRESS")
+PASS_SECONDS, LIMIT_SECONDS = 3.0, 1200.0
+CLEAN_PASSES = 2  # EC2 may not list a resource that was created a moment ago
+DENIED_PASSES = 5  # without progress, before giving up
+
+
+class Resource(NamedTuple):
+    label: str
+    delete: Callable[[], object]
+    is_busy: bool = False  # AWS is still working on it, so it cannot be deleted now
+    is_product: bool = True  # the playbooks or the module created it, and not this program
+
+
+class Ec2Kind(NamedTuple):
+    label: str
+    describe: str
+    path: str
+    id_key: str  # in the description, and in the call that deletes it
+    delete: str
+
+
+# In the order of their deletion.
+EC2_KINDS = (
+    Ec2Kind("instance", "describe_instances", "Reservations[].Instances[]", "InstanceId", "terminate_instances"),
+    Ec2Kind("NAT gateway", "describe_nat_gateways", "NatGateways", "NatGatewayId", "delete_nat_gateway"),
+    Ec2Kind(
+        "launch template", "describe_launch_templates", "LaunchTemplates", "LaunchTemplateId", "delete_launch_template"
+    ),
+    Ec2Kind("AMI", "describe_images", "Images", "ImageId", "deregister_image"),
+    Ec2Kind("snapshot", "describe_snapshots", "Snapshots", "SnapshotId", "delete_snapshot"),
+    Ec2Kind("volume", "describe_volumes", "Volumes", "VolumeId", "delete_volume"),
+    Ec2Kind(
+        "ENI", "describe_network_interfaces", "NetworkInterfaces", "NetworkInterfaceId", "delete_network_interface"
+    ),
+    Ec2Kind("Elastic IP", "describe_addresses", "Addresses", "AllocationId", "release_address"),
+    Ec2Kind("key pair", "describe_key_pairs", "KeyPairs", "KeyName", "delete_key_pair"),
+    Ec2Kind("placement group", "describe_placement_groups", "PlacementGroups", "GroupName", "delete_placement_group"),
+    Ec2Kind("security group", "describe_security_groups", "SecurityGroups", "GroupId", "delete_security_group"),
+    Ec2Kind("subnet", "describe_subnets", "Subnets", "SubnetId", "delete_subnet"),
+    Ec2Kind("route table", "describe_route_tables", "RouteTables", "RouteTableId", "delete_route_table"),
+    Ec2Kind(
+        "internet gateway", "describe_internet_gateways", "InternetGateways", "InternetGatewayId",
+        "delete_internet_gateway",
+    ),
+    Ec2Kind("VPC", "describe_vpcs", "Vpcs", "VpcId", "delete_vpc"),
+)  # fmt: skip
+
+
+@dataclass
+class Search:
+    """The resources that a search has found, and the errors that leave it incomplete."""
+
+    resources: list[Resource] = field(default_factory=list)
+    errors: dict[str, Exception] = field(default_factory=dict)
+
+
+def belongs_to(name: str, tags: Mapping[str, str]) -> bool:
+    """Return whether tags name a run, one of its questions (`NAME-q1`), or its bypass (`NAME in VPC`)."""
+    values = [tags[key] for key in NAME_TAGS if key in tags]
+    return any(value == name or value.startswith((f"{name}-", f"{name} in ")) for value in values)
+
+
+def find(account: Account, name: str) -> Search:
+    finders: dict[str, Callable[[Account, str], Iterator[Resource]]] = {
+        "Auto Scaling groups": _groups,
+        "stacks": _stacks,
+        "alarms": _alarms,
+        **{f"{kind.label}s": partial(_ec2_resources, kind) for kind in EC2_KINDS},
+        "instance profiles": _profiles,
+        "IAM roles": _roles,
+        "buckets": _buckets,
+    }
+    search = Search()
+    for kinds, finder in finders.items():
+        try:
+            search.resources += finder(account, name)
+        except (BotoCoreError, ClientError) as error:
+            search.errors[f"The search for {kinds}"] = error
+    return search
+
+
+def remove_all(account: Account, name: str, show: Callable[[str], None] = lambda line: None) -> list[str]:
+    """Delete a run's resources, and return those that may remain, each with the reason.
+
+    Each pass tries all that remain. AWS refuses those that another one still depends on.
+    """
+    deadline, clean_passes, denied_passes = time.monotonic() + LIMIT_SECONDS, 0, 0
+    previous: list[str] = []
+    while True:
+        search = find(account, name)
+        labels = [resource.label for resource in search.resources]
+        if labels and labels != previous:
+            show(f"{len(labels)} left, such as {labels[0]}")
+        errors = {**search.errors, **_delete(search.resources)}
+        clean_passes = 0 if labels or errors else clean_passes + 1
+        is_waiting = labels != previous or any(resource.is_busy for resource in search.resources)
+        denied_passes = denied_passes + 1 if any(map(_is_permanent, errors.values())) and not is_waiting else 0
+        if clean_passes == CLEAN_PASSES or denied_passes == DENIED_PASSES or time.monotonic() > deadline:
+            remaining = {**dict.fromkeys(labels, "AWS has not deleted it yet"), **errors}
+            return [f"{label}: {reason}" for label, reason in remaining.items()]
+        previous = labels
+        time.sleep(PASS_SECONDS)
+
+
+def _delete(resources: list[Resource]) -> dict[str, Exception]:
+    errors: dict[str, Exception] = {}
+    for resource in resources:
+        try:
+            if not resource.is_busy:
+                resource.delete()
+        except (BotoCoreError, ClientError) as error:
+            errors[resource.label] = error
+    return errors
+
+
+def _is_permanent(error: Exception) -> bool:
+    """Return whether waiting is useless. boto3 has already retried after network errors."""
+    return not isinstance(error, ClientError) or code_of(error) in DENIED_CODES
+
+
+def _ec2_resources(kind: Ec2Kind, account: Account, name: str) -> Iterator[Resource]:
+    own: Json = {"AMI": {"Owners": ["self"]}, "snapshot": {"OwnerIds": ["self"]}}.get(kind.label, {})
+    for each in account.items("ec2", kind.describe, kind.path, Filters=filters(tag_key=NAME_TAGS), **own):
+        state = each["State"]["Name"] if kind.label == "instance" else each.get("State")
+        if belongs_to(name, tags_of(each)) and state not in GONE_STATES:
+            is_busy = state in BUSY_STATES or (kind.label, state) == ("AMI", "pending")  # its snapshot may yet appear
+            is_product = not tags_of(each).keys().isdisjoint(PRODUCT_TAGS)
+            label = f"{kind.label} {each[kind.id_key]}"
+            yield Resource(label, partial(_delete_ec2, kind, account, each), is_busy, is_product)
+
+
+def _delete_ec2(kind: Ec2Kind, account: Account, resource: Json) -> None:
+    identifier = resource[kind.id_key]
+    if kind.label == "internet gateway":
+        for attachment in resource.get("Attachments", ()):
+            account.ec2.detach_internet_gateway(InternetGatewayId=identifier, VpcId=attachment["VpcId"])
+    parameters = {"InstanceIds": [identifier]} if kind.label == "instance" else {kind.id_key: identifier}
+    getattr(account.ec2, kind.delete)(**parameters)
+
+
+def scaling_groups(account: Account, name: str) -> list[Json]:
+    groups = account.items("autoscaling", "describe_auto_scaling_groups", "AutoScalingGroups")
+    return [group for group in groups if belongs_to(name, tags_of(group))]
+
+
+def _groups(account: Account, name: str) -> Iterator[Resource]:
+    for group in scaling_groups(account, name):
+        key = group["AutoScalingGroupName"]
+        delete = partial(account.autoscaling.delete_auto_scaling_group, AutoScalingGroupName=key, ForceDelete=True)
+        yield Resource(f"Auto Scaling group {key}", delete, group.get("Status") in BUSY_STATES)
+
+
+def _stacks(account: Account, name: str) -> Iterator[Resource]:
+    for stack in account.items("cloudformation", "describe_stacks", "Stacks"):
+        if belongs_to(name, tags_of(stack)) and stack["StackStatus"] not in GONE_STATES:
+            delete = partial(account.clients["cloudformation"].delete_stack, StackName=stack["StackId"])
+            yield Resource(f"stack {stack['StackName']}", delete, stack["StackStatus"] in BUSY_STATES)
+
+
+def _alarms(account: Account, name: str) -> Iterator[Resource]:
+    for alarm in account.items("cloudwatch", "describe_alarms", "MetricAlarms", AlarmNamePrefix=f"evernat/{name}"):
+        delete = partial(account.clients["cloudwatch"].delete_alarms, AlarmNames=[alarm["AlarmName"]])
+        yield Resource(f"alarm {alarm['AlarmName']}", delete)
+
+
+def _profiles(account: Account, name: str) -> Iterator[Resource]:
+    def delete(profile: Json) -> None:
+        own = {"InstanceProfileName": profile["InstanceProfileName"]}
+        for role in profile["Roles"]:
+            account.iam.remove_role_from_instance_profile(**own, RoleName=role["RoleName"])
+        account.iam.delete_instance_profile(**own)
+
+    for key in account.items("iam", "list_instance_profiles", "InstanceProfiles[].InstanceProfileName"):
+        if key.startswith(name):
+            profile = account.iam.get_instance_profile(InstanceProfileName=key)["InstanceProfile"]  # with its tags
+            if belongs_to(name, tags_of(profile)):
+                yield Resource(f"instance profile {key}", partial(delete, profile))
+
+
+def _roles(account: Account, name: str) -> Iterator[Resource]:
+    def delete(role: str) -> None:
+        for policy in account.items("iam", "list_role_policies", "PolicyNames", RoleName=role):
+            account.iam.delete_role_policy(RoleName=role, PolicyName=policy)
+        for arn in account.items("iam", "list_attached_role_policies", "AttachedPolicies[].PolicyArn", RoleName=role):
+            account.iam.detach_role_policy(RoleName=role, PolicyArn=arn)
+        account.iam.delete_role(RoleName=role)
+
+    for key in account.items("iam", "list_roles", "Roles[].RoleName"):
+        if key.startswith(name) and belongs_to(name, tags_of(account.iam.get_role(RoleName=key)["Role"])):
+            yield Resource(f"IAM role {key}", partial(delete, key))
+
+
+def _buckets(account: Account, name: str) -> Iterator[Resource]:
+    """Yield the run's buckets. They go by their name, because Terraform may be killed before it has tagged one."""
+    s3 = account.clients["s3"]
+
+    def delete(bucket: str) -> None:
+        for version in account.items("s3", "list_object_versions", "[Versions, DeleteMarkers][]", Bucket=bucket):
+            s3.delete_object(Bucket=bucket, Key=version["Key"], VersionId=version["VersionId"])
+        s3.delete_bucket(Bucket=bucket)
+
+    for bucket in s3.list_buckets()["Buckets"]:
+        if bucket["Name"].startswith(f"{name}-"):
+            yield Resource(f"bucket {bucket['Name']}", partial(delete, bucket["Name"]))

@@ -1,0 +1,180 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The temporary resources and calls with which `questions.py` probes AWS."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from typing import Any
+
+from botocore.exceptions import ClientError
+
+from tools.acceptance.account import DENIED_CODES, RUN_TAG, Account, Json, TimedOut, code_of, filters, tagged
+from tools.acceptance.network import SMALLEST_TYPE, Network
+
+SUCCESS = "success"
+# These errors are about the account, and answer no question.
+ACCOUNT_CODES = DENIED_CODES | {"RequestLimitExceeded", "Throttling", "VcpuLimitExceeded"}
+
+
+def outcome(call: Callable[[], object], may_be_denied: bool = False) -> str:
+    """Return SUCCESS, or the error code of a call."""
+    try:
+        call()
+    except ClientError as error:
+        if code_of(error) in ACCOUNT_CODES and not (may_be_denied and code_of(error) in DENIED_CODES):
+            raise
+        return code_of(error)
+    return SUCCESS
+
+
+class Probe:
+    """Creates the resources for one question. They have its name in their tags."""
+
+    def __init__(self, account: Account, network: Network, name: str) -> None:
+        self.account, self.network, self.name = account, network, name
+        self.ec2, self.wait, self.once_visible = account.ec2, account.wait, account.once_visible
+
+    def happens(self, condition: Callable[[], object]) -> bool:
+        try:
+            return bool(self.wait(condition, "the answer"))
+        except TimedOut:
+            return False
+
+    def new_eni(self) -> str:
+        tags = tagged(self.name, "network-interface")
+        created = self.once_visible(self.ec2.create_network_interface, SubnetId=self.network.public_subnet, **tags)
+        eni = str(created["NetworkInterface"]["NetworkInterfaceId"])
+        self.once_visible(self.ec2.describe_network_interfaces, NetworkInterfaceIds=[eni])
+        return eni
+
+    def new_placement_group(self) -> Json:
+        self.ec2.create_placement_group(GroupName=self.name, Strategy="spread", **tagged(self.name, "placement-group"))
+        return {"GroupName": self.name}
+
+    def launch(self, eni: str, **more: Any) -> str:
+        """Launch an instance with this primary ENI, and return its ID once it is running."""
+        [instance] = self.once_visible(self.ec2.run_instances, **self.launch_data(eni), MinCount=1, MaxCount=1, **more)[
+            "Instances"
+        ]
+        self.wait(lambda: self.state(instance["InstanceId"]) == "running", "an instance to start")
+        return str(instance["InstanceId"])
+
+    def launch_data(self, eni: str) -> Json:
+        return {
+            "ImageId": self.network.image,
+            "InstanceType": SMALLEST_TYPE,
+            "NetworkInterfaces": [{"DeviceIndex": 0, "NetworkInterfaceId": eni}],
+            "MetadataOptions": {"HttpTokens": "required"},
+            **tagged(self.name, "instance", "volume"),
+        }
+
+    def state(self, instance: str) -> str:
+        return next((str(each["State"]["Name"]) for each in self.account.instances(instance_id=instance)), "")
+
+    def role_client(self, service: str, *statements: Json) -> Any:
+        """Return a client with the credentials of a new role that is allowed only these statements."""
+
+        def policy(*allowed: Json) -> str:
+            return json.dumps({"Version": "2012-10-17", "Statement": [{"Effect": "Allow", **s} for s in allowed]})
+
+        def session() -> Any:
+            try:
+                return sts.assume_role(RoleArn=role["Role"]["Arn"], RoleSessionName=self.name)["Credentials"]
+            except ClientError:  # IAM takes seconds to propagate
+                return None
+
+        iam, sts = self.account.iam, self.account.clients["sts"]
+        trust = policy({"Principal": {"AWS": sts.get_caller_identity()["Account"]}, "Action": "sts:AssumeRole"})
+        tags = [{"Key": RUN_TAG, "Value": self.name}]
+        role = iam.create_role(RoleName=self.name, AssumeRolePolicyDocument=trust, Tags=tags)
+        iam.put_role_policy(RoleName=self.name, PolicyName="probe", PolicyDocument=policy(*statements))
+        keys = self.wait(session, "permission to assume a new role (sts:AssumeRole)", 60)
+        return self.account.new_client(
+            service,
+            aws_access_key_id=keys["AccessKeyId"],
+            aws_secret_access_key=keys["SecretAccessKey"],
+            aws_session_token=keys["SessionToken"],
+        )
+
+    def wait_until_allowed(self, call: Callable[[], object]) -> None:
+        self.wait(lambda: outcome(call, may_be_denied=True) == SUCCESS, "a new IAM policy to apply", 120)
+
+
+class Address:
+    """A free Elastic IP, and two ENIs for it."""
+
+    def __init__(self, probe: Probe) -> None:
+        self._ec2 = probe.ec2
+        self.enis = probe.new_eni(), probe.new_eni()
+        self.id: str = self._ec2.allocate_address(Domain="vpc", **tagged(probe.name, "elastic-ip"))["AllocationId"]
+        probe.wait(self.describe, "a new Elastic IP")
+
+    def describe(self) -> Json:
+        return dict(next(iter(self._ec2.describe_addresses(Filters=filters(allocation_id=self.id))["Addresses"]), {}))
+
+    def associate(self, eni: int, force: bool = False) -> str:
+        parameters = {"AllocationId": self.id, "NetworkInterfaceId": self.enis[eni], "AllowReassociation": force}
+        return str(self._ec2.associate_address(**parameters)["AssociationId"])
+
+
+class Group:
+    """An Auto Scaling group of one instance, without subnets. Its launch template names an existing ENI."""
+
+    def __init__(self, probe: Probe, suffix: str = "group") -> None:
+        self._probe, self.name, self.eni = probe, f"{probe.name}-{suffix}", probe.new_eni()
+
+    def create_template(self, **data: Any) -> None:
+        self._probe.once_visible(
+            self._probe.ec2.create_launch_template, LaunchTemplateName=self.name,
+            LaunchTemplateData={**self._probe.launch_data(self.eni), **data}, **tagged(self.name, "launch-template"),
+        )  # fmt: skip
+
+    def create(self, **more: Any) -> None:
+        tags = [{"Key": RUN_TAG, "Value": self.name, "PropagateAtLaunch": False}]
+        defaults = {"MinSize": 0, "MaxSize": 1, "DesiredCapacity": 1, "AvailabilityZones": [self._probe.network.zone]}
+        source = {} if "MixedInstancesPolicy" in more else {"LaunchTemplate": self.template()}
+        self.call("create_auto_scaling_group", **{**defaults, **source, **more}, Tags=tags)
+
+    def start(self, **more: Any) -> None:
+        self.create_template()
+        self.create(**more)
+
+    def template(self, version: str = "1") -> Json:
+        return {"LaunchTemplateName": self.name, "Version": version}
+
+    def mixed_policy(self, version: str = "1") -> Json:
+        overrides = [{"InstanceType": SMALLEST_TYPE}, {"InstanceType": "t3.small"}]
+        return {"LaunchTemplate": {"LaunchTemplateSpecification": self.template(version), "Overrides": overrides}}
+
+    def call(self, operation: str, **parameters: Any) -> Any:
+        return getattr(self._probe.account.autoscaling, operation)(AutoScalingGroupName=self.name, **parameters)
+
+    def describe(self) -> Json:
+        found = self._probe.account.autoscaling.describe_auto_scaling_groups(AutoScalingGroupNames=[self.name])
+        return dict(next(iter(found["AutoScalingGroups"]), {}))
+
+    def member(self, state: str, other_than: str = "") -> str:
+        """Return the ID of an instance in this lifecycle state, or an empty string."""
+        members = [
+            each["InstanceId"] for each in self.describe().get("Instances", ()) if each["LifecycleState"] == state
+        ]
+        return next((str(each) for each in members if each != other_than), "")
+
+    def wait_for(self, state: str) -> str:
+        return self._probe.wait(lambda: self.member(state), f"an instance of {self.name} to be {state}")
+
+    def first_launch(self, **more: Any) -> str:
+        """Create the group. Return SUCCESS if it launches an instance with its ENI, or else AWS's reason."""
+
+        def ended() -> list[Json]:
+            return [each for each in self.call("describe_scaling_activities")["Activities"] if "EndTime" in each]
+
+        if (created := outcome(lambda: self.create(**more))) != SUCCESS:
+            return created
+        activity = self._probe.wait(ended, "a scaling activity to end")[-1]
+        if activity["StatusCode"] != "Successful":
+            return str(activity.get("StatusMessage", activity["StatusCode"]))
+        [instance] = self._probe.account.instances(instance_id=self.wait_for("InService"))
+        return SUCCESS if instance["NetworkInterfaces"][0]["NetworkInterfaceId"] == self.eni else "another ENI"

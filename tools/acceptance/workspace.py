@@ -1,0 +1,128 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run Ansible, Terraform and SSH in a temporary directory, isolated from the user's own configuration."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import re
+import shlex
+import signal
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import Any
+
+from tools.acceptance.account import Failure
+
+CLONE = Path(__file__).resolve().parents[2]
+# An inventory or a state of the user's would direct the commands at a real cluster.
+DROPPED_VARIABLES = ("ANSIBLE_", "TF_CLI_ARGS", "TF_DATA_DIR", "TF_VAR_", "TF_WORKSPACE", "TF_CLOUD_")
+DEFAULT_COLLECTIONS = "~/.ansible/collections:/usr/share/ansible/collections"
+COMMAND_SECONDS, SSH_SECONDS, PROGRESS_SECONDS, END_SECONDS = 5400.0, 60.0, 20.0, 30.0
+PROGRESS_LINE = re.compile(r"TASK \[(?:\S+ : )?(.+)\] \**$|module\.nat\.(\S+: (?:Still )?\w+ing)\.\.\.")
+ERROR_LINE = re.compile(r"^(?:fatal:|failed:|ERROR!|\[ERROR\]:|Error:) .*", re.MULTILINE)
+MAX_ERROR_LINES, MAX_ERROR_LENGTH = 4, 1500
+
+
+class Workspace:
+    """A directory with an SSH key, the clone's collection and an ansible.cfg."""
+
+    def __init__(self, folder: Path, region: str, show: Callable[[str], None]) -> None:
+        self.folder, self._show = folder, show
+        self.key, self.known_hosts = folder / "key", folder / "known_hosts"
+        self._ssh_options = ["-o", f"UserKnownHostsFile={self.known_hosts}", "-o", "IdentitiesOnly=yes"]
+        collections = os.environ.get("ANSIBLE_COLLECTIONS_PATH", DEFAULT_COLLECTIONS)
+        self._environment = {
+            **{name: value for name, value in os.environ.items() if not name.startswith(DROPPED_VARIABLES)},
+            "AWS_REGION": region,
+            "AWS_DEFAULT_REGION": region,
+            "ANSIBLE_CONFIG": str(folder / "ansible.cfg"),
+            "ANSIBLE_INVENTORY": str(folder / "empty.yml"),
+            "ANSIBLE_COLLECTIONS_PATH": f"{folder / 'collections'}:{collections}",
+            "ANSIBLE_PRIVATE_KEY_FILE": str(self.key),
+            "ANSIBLE_SSH_ARGS": f"-o ControlMaster=auto -o ControlPersist=60s {shlex.join(self._ssh_options)}",
+            "ANSIBLE_SSH_CONTROL_PATH_DIR": str(folder / "cp"),
+            "ANSIBLE_PIPELINING": "true",
+            "ANSIBLE_NOCOLOR": "true",
+            "TF_CLI_ARGS": "-no-color",
+            "TF_INPUT": "false",
+        }
+
+    def prepare(self) -> None:
+        (self.folder / "ansible.cfg").touch()
+        self.write("empty.yml", {"all": {}})
+        self.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "acceptance", "-f", str(self.key))
+        self.run("ansible-galaxy", "collection", "install", "--force", str(CLONE))
+
+    def write(self, name: str, data: Mapping[str, Any]) -> str:
+        (self.folder / name).write_text(json.dumps(data, indent=2))
+        return name
+
+    def playbook(self, name: str, *arguments: str, **variables: Any) -> str:
+        return self.run("ansible-playbook", f"evernat.aws.{name}", *arguments, "-e", json.dumps(variables))
+
+    def ssh(self, address: str, command: str) -> str:
+        options = ["-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "-o", "StrictHostKeyChecking=accept-new"]
+        options += ["-o", "LogLevel=ERROR", *self._ssh_options]
+        return self.run("ssh", *options, "-i", str(self.key), f"admin@{address}", command, seconds=SSH_SECONDS)
+
+    def run(self, *argv: str, seconds: float = COMMAND_SECONDS) -> str:
+        """Run a program, show its progress, and return its output. Raise Failure unless it succeeds in time."""
+        lines: list[str] = []
+        deadline = time.monotonic() + seconds
+        # In its own session, the program and its children end only through _end(), before the cleanup begins.
+        process = subprocess.Popen(
+            argv, cwd=self.folder, env=self._environment, text=True, errors="replace", start_new_session=True,
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+        )  # fmt: skip
+
+        def read() -> None:
+            for line in process.stdout or ():
+                lines.append(line)
+
+        reader = threading.Thread(target=read, daemon=True)
+        try:
+            reader.start()
+            while not _has_ended(process, PROGRESS_SECONDS) and time.monotonic() < deadline:
+                if step := current_step(lines):
+                    self._show(step)
+        finally:
+            status = process.poll()
+            if status is None:
+                _end(process)
+        reader.join(END_SECONDS)
+        output = "".join(lines)
+        if status != 0:
+            ending = f"did not end within {seconds:.0f} s" if status is None else f"ended with exit code {status}"
+            raise Failure("\n".join([f"`{' '.join(argv[:2])}` {ending}.", *error_lines(output)]), output)
+        return output
+
+
+def current_step(lines: list[str]) -> str:
+    """Return the last Ansible task or Terraform operation in a program's output."""
+    matches = filter(None, map(PROGRESS_LINE.match, reversed(lines)))
+    return next((match[1] or match[2] for match in matches), "")
+
+
+def error_lines(output: str) -> list[str]:
+    """Return the last error messages of Ansible or Terraform, or else the last lines."""
+    lines = ERROR_LINE.findall(output) or output.strip().splitlines()
+    return [line[:MAX_ERROR_LENGTH] for line in lines[-MAX_ERROR_LINES:]]
+
+
+def _has_ended(process: subprocess.Popen[str], seconds: float) -> bool:
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        process.wait(seconds)
+    return process.poll() is not None
+
+
+def _end(process: subprocess.Popen[str]) -> None:
+    for number in (signal.SIGINT, signal.SIGKILL):
+        with contextlib.suppress(ProcessLookupError, PermissionError):  # macOS raises the latter for a zombie
+            os.killpg(process.pid, number)
+        _has_ended(process, END_SECONDS)
