@@ -432,6 +432,8 @@ releases:
         a bypass (``bypass``).
       - Thirty route tables, or a deleted one, no longer block a failback. No lasting
         state repeats ``AssociateAddress``.
+      - '``python3 -m tools.acceptance`` tests either tool in a disposable VPC of
+        your account, and writes a report. ``trial`` has the new fault ``terminate``.'
       - '``tools/assess.py`` estimates the saving for your NAT gateways, and prints
         the settings for either tool.'
       minor_changes:

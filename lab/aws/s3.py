@@ -80,6 +80,9 @@ def demands(asked: Mapping[str, str]) -> Iterator[tuple[str, str, dict[str, list
     if asked["Bucket"] == CONTROL_API:
         yield f"s3:{OF_CONTROL.get(action, action)}", asked["Key"].removeprefix("tags/"), {}
         return
+    if not asked["Bucket"]:
+        yield "s3:ListAllMyBuckets", "*", {}
+        return
     if action == "POST?delete":  # the objects' keys are in the body
         yield from ((f"s3:{each}", f"{bucket}/*", {}) for each in ("DeleteObject", "DeleteObjectVersion"))
         return

@@ -1,33 +1,20 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test that the table of unconfirmed AWS behavior agrees with the conformance tests."""
+"""Test that the acceptance command's report covers the table of unconfirmed AWS behavior."""
 
 from __future__ import annotations
 
 import re
 
 from lab import ROOT
+from tests.support.emulator.nodeless import RECORD
+from tools.acceptance.questions import QUESTIONS
+from tools.acceptance.report import OTHER_CLUSTERS, traffic_answers
 
-OPEN_QUESTIONS = "test_conformance_open_questions.py"
 
-
-def cells() -> list[str]:
-    """Return the column "Test"."""
+def test_the_report_has_a_row_for_each_assumption() -> None:
     page = (ROOT / "docs/development/design.md").read_text()
     section = page.partition("\n## Unconfirmed AWS behavior\n")[2].partition("\n## ")[0]
-    return re.findall(r"^\| [^|]+ \| ([^|]+) \| [^|]+ \|$", section, re.MULTILINE)[1:]
-
-
-def defined_in(file: str) -> list[str]:
-    return re.findall(r"^def (test_\w+)", (ROOT / "tests/harness/lab" / file).read_text(), re.MULTILINE)
-
-
-def test_each_open_question_has_a_row() -> None:
-    assert {f"`{name}`" for name in defined_in(OPEN_QUESTIONS)} <= set(cells())
-
-
-def test_each_row_names_an_existing_test() -> None:
-    for cell in cells():
-        if not cell.startswith(("`trial`", "`evernat trace`")):
-            name, _in, file = cell.replace("`", "").partition(" in ")
-            assert name in defined_in(file or OPEN_QUESTIONS)
+    documented = re.findall(r"^\| ([^|]+?)(?: [†‡])? \|", section, re.MULTILINE)[1:]
+    reported = [each.assumption for each in (*QUESTIONS, *traffic_answers(RECORD))]
+    assert sorted(documented) == sorted([*reported, *OTHER_CLUSTERS])

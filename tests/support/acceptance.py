@@ -121,6 +121,15 @@ class User:
     def test(self, tool, *arguments, **options):
         return self.run(tool, "--output", str(self.folder), *arguments, **{"answer": "yes\n", **options})
 
+    def play(self, workspace, playbook, variables):
+        """Run a playbook with the collection and the SSH key that a killed run has left in its directory."""
+        paths = f"{workspace}/collections:{self.environment['ANSIBLE_COLLECTIONS_PATH']}"
+        more = {"ANSIBLE_COLLECTIONS_PATH": paths, "ANSIBLE_PRIVATE_KEY_FILE": str(workspace / "key")}
+        argv = ["ansible-playbook", playbook, "-e", json.dumps(variables)]
+        subprocess.run(
+            argv, env={**self.environment, **more}, stdin=subprocess.DEVNULL, check=True, timeout=RUN_SECONDS
+        )
+
     def cleanup_arguments(self):
         """Return the arguments of the cleanup command that the last run printed."""
         return re.search(r"python3 -m tools.acceptance (cleanup .*)", self.output)[1].split()

@@ -33,6 +33,7 @@ printf '[Unit]\nDefaultDependencies=no\nBefore=sysinit.target\n[Service]\nType=o
     'rm /etc/systemd/system/sysinit.target.wants/broken.service' '{}' >/etc/systemd/system/broken.service
 ln -sf ../broken.service /etc/systemd/system/sysinit.target.wants/
 """
+ROLLBACK_SECONDS = 25  # what docs/operations.md states for a switchover to a node without internet access
 DROP_FORWARDED = (
     'nft "add table inet other; add chain inet other forward { type filter hook forward priority 0; policy drop; }"'
 )
@@ -127,7 +128,8 @@ def test_a_bad_update_stops_the_run_and_spares_the_working_node(pair, clients, s
     [record] = clients.stop().values()
     assert (pair.holder, pair.boot_id(holder), record.died()) == (holder, boot, [])
     assert not unattended.has_update(pair, holder, suffix)
-    assert record.outages == () or command == DROP_FORWARDED
+    limit = ROLLBACK_SECONDS if command == DROP_FORWARDED else 0
+    assert sum(outage.end - outage.start for outage in record.outages) <= limit, record.outages
     if command == DROP_FORWARDED:
         pair.run(pair.standby, "nft", "delete table inet other")
 

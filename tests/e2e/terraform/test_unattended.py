@@ -41,6 +41,7 @@ def test_a_window_patches_and_reboots_every_node_and_pages_nobody(cluster):
     assert {*cluster.lab.pair()} == {*before}
     assert all(unattended.has_update(cluster, each, "a") and cluster.boot_id(each) != before[each] for each in before)
     assert dead_connections(records) == {}
+    assert {name: record.outages for name, record in records.items() if record.outages} == {}
     assert (len(unattended.alarm_states(cluster.lab)), unattended.pages(cluster.lab)) == (6, [])
 
 

@@ -6,10 +6,9 @@
 your credentials. It launches at most that many t3.micro instances and terminates them. Each costs 0.02 US cents per
 minute. Tests that modify the emulator or need a resource billed by the hour are skipped. Each test starts in a new VPC.
 
-Start with test_conformance_open_questions.py, which needs 11 launches. It also creates and removes Auto Scaling
-groups, launch templates, a placement group, an AMI and IAM roles, all named evernat-conformance-*. Auto Scaling's
-service-linked role remains. Continue with test_conformance_placement.py (five launches) and test_conformance_delays.py
-(none), which create and remove placement groups and buckets.
+Start with the acceptance command, which asks the questions that the product depends on. Continue with
+test_conformance_placement.py (five launches) and test_conformance_delays.py (none). Tests may create and remove Auto
+Scaling groups, launch templates, placement groups, AMIs, buckets and IAM roles, all named evernat-conformance-*.
 
 confirmed.txt, next to this file, records the tests that have passed on AWS.
 """

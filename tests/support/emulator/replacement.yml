@@ -14,7 +14,7 @@
         name: "{{ item }}"
         evernat_revision:
           revision: "{{ revision }}"
-      loop: [nat-a, nat-b]
+      loop: ["{{ provision_name }}-a", "{{ provision_name }}-b"]
       changed_when: false
 
     - name: Configure automatic replacement

@@ -1,0 +1,98 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test that the acceptance command starts only with consent, and that no ending leaves resources behind."""
+
+from __future__ import annotations
+
+import json
+import signal
+
+import pytest
+
+from lab.aws.settings import ACCOUNT_ID, DEBIAN_13_AMI
+from tests.support.emulator.acceptance_account import QUESTIONS, acceptance_account
+
+SSH = ("--ssh-from", "192.0.2.50")
+
+
+@pytest.fixture(scope="module")
+def account(tmp_path_factory):
+    with acceptance_account("ansible", tmp_path_factory.mktemp("user")) as account:
+        yield account
+
+
+@pytest.fixture(scope="module")
+def crowded(account):
+    """The account also has a cluster named nat, and all resources of a second run."""
+    account.run_until("Bypass through a NAT gateway", "ReplaceRoute")
+    [pair_file] = account.user.folder.glob("evernat-*/pair.json")
+    pair, ec2 = json.loads(pair_file.read_text()), account.client("ec2")
+    vpc = ec2.describe_subnets(SubnetIds=[pair["provision_subnet_id"]])["Subnets"][0]["VpcId"]
+    table = ec2.create_route_table(VpcId=vpc)["RouteTable"]["RouteTableId"]
+    pair.update(provision_name="nat", provision_route_table_ids=[table], provision_tags={})
+    account.user.play(pair_file.parent, "evernat.aws.site", {**pair, "provision_client_cidrs": ["10.0.9.0/24"]})
+    assert len(account.aws.groups()) == 4
+    return account
+
+
+def test_it_shows_its_plan_and_creates_nothing_without_a_yes(account):
+    mark = account.aws.calls.mark()
+    assert account.user.test("ansible", *SSH, answer="no\n") == 2
+    for text in (ACCOUNT_ID, "eu-west-1", "4 Elastic IPs (20 are free)", "under $1", "cleanup nat-test-", "--yes"):
+        assert text in account.user.output
+    assert account.aws.calls.mutating(mark) == []
+
+
+def test_it_refuses_a_region_with_too_few_elastic_ips(account, monkeypatch):
+    monkeypatch.setattr(account.aws.settings, "elastic_ip_quota", 3)
+    mark = account.aws.calls.mark()
+    assert account.user.test("ansible", *SSH, "--yes") == 2
+    assert "needs 4 Elastic IPs, and the quota in eu-west-1 leaves 3" in account.user.output
+    assert account.aws.calls.mutating(mark) == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("stage", "action"),
+    [
+        ("Create a VPC", "CreateSubnet"),
+        (QUESTIONS, "CreateImage"),
+        ("Deploy", "RunInstances"),
+        ("Deploy", "CreateImage"),
+        ("Reach the internet from a client", "RunInstances"),
+        ("Deploy again without a change", "DescribeAddresses"),
+        ("Terminate, switch over and crash", "AssociateAddress"),
+        ("Bypass through a NAT gateway", "CreateNatGateway"),
+        ("End the bypass", "DeleteNatGateway"),
+        ("Remove the cluster", "DeleteAutoScalingGroup"),
+        ("Clean up", "TerminateInstances"),
+    ],
+)
+def test_the_cleanup_command_restores_the_account_after_a_kill(crowded, stage, action, monkeypatch):
+    if stage.startswith("Terminate"):
+        monkeypatch.setitem(crowded.user.environment, "TRIAL_IMAGE", DEBIAN_13_AMI)
+    crowded.assert_cleanup_after_a_kill(stage, action)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("stage", "number"), [("Deploy", signal.SIGINT), (QUESTIONS, signal.SIGHUP)])
+def test_an_interrupted_run_cleans_up(crowded, stage, number):
+    before = crowded.inventory()
+    assert crowded.run_until(stage, "RunInstances", lambda process: process.send_signal(number)) == 130
+    assert crowded.user.report()[1]["result"] == "interrupted"
+    assert crowded.inventory() == before
+
+
+@pytest.mark.slow
+def test_a_run_whose_credentials_expire_says_how_to_clean_up(crowded):
+    before, settings = crowded.inventory(), crowded.aws.settings
+    try:
+        code = crowded.run_until("Deploy", "RunInstances", lambda _: setattr(settings, "credentials_expired", True))
+    finally:
+        settings.credentials_expired = False
+    assert code == 1
+    assert "Resources may remain" in crowded.user.output.splitlines()[-1]
+    assert "Expired" in crowded.user.report()[1]["stages"][-1]["cause"]
+
+    assert crowded.user.run(*crowded.user.cleanup_arguments()) == 0
+    assert crowded.inventory() == before
