@@ -46,7 +46,6 @@ class Workspace:
             "ANSIBLE_COLLECTIONS_PATH": f"{folder / 'collections'}:{collections}",
             "ANSIBLE_PRIVATE_KEY_FILE": str(self.key),
             "ANSIBLE_SSH_ARGS": f"-o ControlMaster=auto -o ControlPersist=60s {shlex.join(self._ssh_options)}",
-            "ANSIBLE_SSH_CONTROL_PATH_DIR": str(folder / "cp"),
             "ANSIBLE_PIPELINING": "true",
             "ANSIBLE_NOCOLOR": "true",
             "TF_CLI_ARGS": "-no-color",
