@@ -31,6 +31,9 @@ class Resource(NamedTuple):
     is_product: bool = True  # the playbooks or the module created it, and not this program
 
 
+Finder = Callable[[Account, str], Iterator[Resource]]
+
+
 class Ec2Kind(NamedTuple):
     label: str
     describe: str
@@ -81,21 +84,15 @@ def belongs_to(name: str, tags: Mapping[str, str]) -> bool:
 
 
 def find(account: Account, name: str) -> Search:
-    finders: dict[str, Callable[[Account, str], Iterator[Resource]]] = {
-        "Auto Scaling groups": _groups,
-        "stacks": _stacks,
-        "alarms": _alarms,
-        **{f"{kind.label}s": partial(_ec2_resources, kind) for kind in EC2_KINDS},
-        "instance profiles": _profiles,
-        "IAM roles": _roles,
-        "buckets": _buckets,
-    }
+    ec2_finders = [partial(_ec2_resources, kind) for kind in EC2_KINDS]
+    finders: list[Finder] = [_groups, _stacks, _alarms, *ec2_finders, _profiles, _roles, _buckets]
     search = Search()
-    for kinds, finder in finders.items():
+    for finder in finders:
         try:
             search.resources += finder(account, name)
         except (BotoCoreError, ClientError) as error:
-            search.errors[f"The search for {kinds}"] = error
+            cause = code_of(error) if isinstance(error, ClientError) else type(error).__name__
+            search.errors.setdefault(f"Searches failed with {cause}", error)  # expired credentials fail them all
     return search
 
 
