@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from _evernat_core import bypass
+from plugins.module_utils._evernat_core import bypass
 from tests.simulation.ec2 import DELETED, FOREIGN, NAT64_PREFIX
 
 BOOT_SECONDS = 5.0  # from the kernel's start until the watcher runs

@@ -2,6 +2,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run a fixed set of seeds, which takes about two minutes of CPU time. The suite `seeds` runs 10,000."""
 
+import subprocess
+import sys
+
 import pytest
 
 from lab.profiles import PROFILES
@@ -35,3 +38,7 @@ def test_a_rare_sequence_breaks_no_rule(seed):
 
 def test_a_seed_always_gives_the_same_run():
     assert all(World(draw(seed)).calls == World(draw(seed)).calls for seed in range(5))
+
+
+def test_the_search_runs_without_the_import_paths_of_pytest():
+    subprocess.run([sys.executable, "-m", "tests.simulation.search", "--seeds", "1"], check=True, timeout=300)

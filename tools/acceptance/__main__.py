@@ -218,16 +218,17 @@ def _is_confirmed() -> bool:
 
 
 def _versions(workspace: Workspace, tool: str) -> dict[str, str]:
-    def first_line(*argv: str) -> str:
-        return workspace.run(*argv).partition("\n")[0]
+    def version(name: str, *argv: str) -> str:
+        match = re.search(rf"^(?:{name}) v?(\d[\w.]+)", workspace.run(*argv), re.MULTILINE)  # warnings may precede it
+        return match[1] if match else "unknown"
 
     [release] = re.findall(r"^version: (\S+)", (CLONE / "galaxy.yml").read_text(), re.MULTILINE)
     with contextlib.suppress(Failure, OSError):  # an archive has no commit
-        release += f" ({first_line('git', '-C', str(CLONE), 'describe', '--always', '--dirty')})"
+        release += f" ({workspace.run('git', '-C', str(CLONE), 'describe', '--always', '--dirty').strip()})"
     versions = {"evernat.aws": release, "boto3": boto3.__version__}
-    versions["ansible-core"] = first_line("ansible-playbook", "--version").split()[-1].rstrip("]")
+    versions["ansible-core"] = version(r"ansible-playbook \[core", "ansible-playbook", "--version")
     if tool == "terraform":
-        versions[terraform_program()] = first_line(terraform_program(), "version").split()[-1]
+        versions[terraform_program()] = version("Terraform|OpenTofu", terraform_program(), "version")
     return versions
 
 

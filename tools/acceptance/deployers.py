@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import shutil
 from abc import ABC, abstractmethod
@@ -102,7 +103,8 @@ class Terraform(Deployer):
         self._configure()
         self._run("init")
         self._run("apply", "-auto-approve")
-        (self.workspace.folder / "nat.yml").write_text(self._run("output", "-raw", "inventory"))
+        state = json.loads((self.workspace.folder / "terraform.tfstate").read_text())  # `output` may add warnings
+        (self.workspace.folder / "nat.yml").write_text(state["outputs"]["inventory"]["value"])
 
     def deploy_again(self) -> None:
         try:

@@ -163,7 +163,10 @@ def _client_section(data: Mapping[str, Any]) -> list[str]:
     ]
     parts = []
     if faults:
-        parts += ["Each fault was injected once. Downtime is measured with a UDP packet every 10 ms."]
+        parts += [
+            "Each fault was injected once. Downtime is measured with a UDP packet every 10 ms. A terminated instance"
+            " shuts down, and can hand over its traffic. A crashed one cannot."
+        ]
         parts += [_table(("Fault", "Downtime", "Connections alive", "Longest TCP stall", "Address"), faults)]
     if steps:
         parts += [
@@ -175,7 +178,8 @@ def _client_section(data: Mapping[str, Any]) -> list[str]:
 
 def _delay_section(data: Mapping[str, Any]) -> list[str]:
     trial = data["trial"]
-    rows = [(f"Phases of the failover: {run['fault']}", _durations(run["phases"])) for run in trial.get("runs", ())]
+    timed = [run for run in trial.get("runs", ()) if run["phases"]]
+    rows = [(f"The new active node's phases: {run['fault']}", _durations(run["phases"])) for run in timed]
     labels = {
         "off": "Until packets stop using a disassociated Elastic IP",
         "on": "Until packets use an associated Elastic IP",

@@ -57,6 +57,7 @@ def user_on_lab(tool, folder, profile="default"):
         try:
             yield user, lab
         finally:
+            OUT.mkdir(exist_ok=True)
             for report in folder.glob("nat-test-*.md"):
                 shutil.copy(report, OUT)
         assert inventory(lab.client) == before
@@ -68,6 +69,7 @@ def user_on_lab(tool, folder, profile="default"):
 def assert_passed(user):
     text, data = user.report()
     assert [stage["result"] for stage in data["stages"]] == ["passed"] * STAGES
+    assert all(version[0].isdigit() for version in data["versions"].values()), data["versions"]
     faults = data["trial"]["faults"]
     assert {name: each["connections_alive"] for name, each in faults.items()} == dict.fromkeys(
         ("terminate", "planned move", "crash"), 22
