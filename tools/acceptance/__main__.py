@@ -75,6 +75,8 @@ def main(arguments: Sequence[str]) -> int:
         if not session.region_name:
             raise Failure("No Region is set. Pass --region, such as --region eu-west-1.")
         account = Account(session)
+        if os.environ.get("AWS_ACCESS_KEY_ID"):  # boto3 prefers the keys, and Ansible refuses to get both
+            os.environ.pop("AWS_PROFILE", None)
         account_id = account.clients["sts"].get_caller_identity()["Account"]
         if options.action == "cleanup":
             return _clean_up(account, account_id, options.name)
@@ -174,15 +176,20 @@ def _test(account: Account, account_id: str, options: argparse.Namespace) -> int
         raise Failure("Nothing was created, because you did not answer yes. For unattended runs, pass --yes.")
 
     options.output.mkdir(parents=True, exist_ok=True)
-    secrets = [account_id, ssh_cidr.partition("/")[0] * ssh_cidr.endswith("/32"), *account.secrets()]
-    secrets += [f"{Path.home()}/", *_secret_settings(overrides)]
+    if not os.access(options.output, os.W_OK):
+        raise Failure(f"The report cannot be written to {options.output}. Choose another directory with --output.")
+    own_address = "" if ssh_cidr.endswith("/0") else ssh_cidr.removesuffix("/32")
+    secrets = [account_id, own_address, f"{Path.home()}/", *account.secrets(), *_secret_settings(overrides)]
+    show = _progress()
 
     def save() -> None:
         data = as_data(report, secrets)
-        path.write_text(as_markdown(data), encoding="utf-8")
-        path.with_suffix(".json").write_text(json.dumps(data, indent=2) + "\n")
+        try:
+            path.write_text(as_markdown(data), encoding="utf-8")
+            path.with_suffix(".json").write_text(json.dumps(data, indent=2) + "\n")
+        except OSError as error:  # a full disk must not prevent the cleanup
+            show(f"The report could not be saved: {error}")
 
-    show = _progress()
     with tempfile.TemporaryDirectory(prefix="evernat-") as folder:
         workspace = Workspace(Path(folder), account.region, lambda line: show(f"  {line}"))
         workspace.prepare()

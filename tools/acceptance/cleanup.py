@@ -139,7 +139,8 @@ def _ec2_resources(kind: Ec2Kind, account: Account, name: str) -> Iterator[Resou
     own: Json = {"AMI": {"Owners": ["self"]}, "snapshot": {"OwnerIds": ["self"]}}.get(kind.label, {})
     for each in account.items("ec2", kind.describe, kind.path, Filters=filters(tag_key=NAME_TAGS), **own):
         state = each["State"]["Name"] if kind.label == "instance" else each.get("State")
-        if belongs_to(name, tags_of(each)) and state not in GONE_STATES:
+        is_gone = state in GONE_STATES or (kind.label, state) == ("NAT gateway", "failed")  # listed for an hour
+        if belongs_to(name, tags_of(each)) and not is_gone:
             is_busy = state in BUSY_STATES or (kind.label, state) == ("AMI", "pending")  # its snapshot may yet appear
             is_product = not tags_of(each).keys().isdisjoint(PRODUCT_TAGS)
             label = f"{kind.label} {each[kind.id_key]}"

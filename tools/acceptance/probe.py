@@ -14,6 +14,8 @@ from tools.acceptance.account import DENIED_CODES, RUN_TAG, Account, Json, Timed
 from tools.acceptance.network import SMALLEST_TYPE, Network
 
 SUCCESS = "success"
+FAILED_STATUSES = ("Failed", "Cancelled")
+LAUNCH_ATTEMPTS = 3  # an account's first launch can fail while its service-linked role is new
 # These errors are about the account, and answer no question.
 ACCOUNT_CODES = DENIED_CODES | {"RequestLimitExceeded", "Throttling", "VcpuLimitExceeded"}
 
@@ -168,13 +170,14 @@ class Group:
     def first_launch(self, **more: Any) -> str:
         """Create the group. Return SUCCESS if it launches an instance with its ENI, or else AWS's reason."""
 
-        def ended() -> list[Json]:
-            return [each for each in self.call("describe_scaling_activities")["Activities"] if "EndTime" in each]
+        def failures() -> list[str]:
+            activities = self.call("describe_scaling_activities")["Activities"]  # the newest first
+            return [each.get("StatusMessage", "") for each in activities if each["StatusCode"] in FAILED_STATUSES]
 
         if (created := outcome(lambda: self.create(**more))) != SUCCESS:
             return created
-        activity = self._probe.wait(ended, "a scaling activity to end")[-1]
-        if activity["StatusCode"] != "Successful":
-            return str(activity.get("StatusMessage", activity["StatusCode"]))
+        self._probe.happens(lambda: self.member("InService") or len(failures()) >= LAUNCH_ATTEMPTS)
+        if not self.member("InService") and (reasons := failures()):
+            return reasons[0]
         [instance] = self._probe.account.instances(instance_id=self.wait_for("InService"))
         return SUCCESS if instance["NetworkInterfaces"][0]["NetworkInterfaceId"] == self.eni else "another ENI"

@@ -178,8 +178,7 @@ def _client_section(data: Mapping[str, Any]) -> list[str]:
 
 def _delay_section(data: Mapping[str, Any]) -> list[str]:
     trial = data["trial"]
-    timed = [run for run in trial.get("runs", ()) if run["phases"]]
-    rows = [(f"The new active node's phases: {run['fault']}", _durations(run["phases"])) for run in timed]
+    rows = [(f"Phases of the move: {run['fault']}", _durations(run["phases"])) for run in trial.get("runs", ())]
     labels = {
         "off": "Until packets stop using a disassociated Elastic IP",
         "on": "Until packets use an associated Elastic IP",

@@ -21,8 +21,9 @@ ADVERSE = {
     "An association can be repeated with `AllowReassociation=false`": "Resource.AlreadyAssociated",
     "Disassociating an old association ID fails": "success",
     "Auto Scaling launches with an existing ENI, also with several instance types": (
-        "one type: success; several: ValidationError"
+        "one type: success; several: InvalidQueryParameter"
     ),
+    "The template version's condition key covers a mixed instances policy": "InvalidQueryParameter, AccessDenied",
 }
 
 
@@ -30,6 +31,7 @@ ADVERSE = {
 def test_the_answers_follow_the_emulators_settings(profile: str, monkeypatch: pytest.MonkeyPatch) -> None:
     settings = AwsSettings(instances_report_ready=False, image_delay=10, terminating_delay=3, elastic_ip_quota=4)
     settings.adopt(PROFILES[profile])
+    settings.failed_first_launches = 1
     settings.mixed_policy_with_eni = "group-refused" if profile == "adverse" else "launches"
     with Aws(settings) as aws:
         endpoint = "http://{}:{}".format(*aws.listen("127.0.0.1", 0))
