@@ -384,6 +384,9 @@ releases:
         statement ``UseYourElasticIps`` of the operator's policy.
       - With NAT64, turn off DNS64 in dual-stack client subnets. Earlier releases
         advised it, although it sends their IPv4 traffic through NAT64.
+      bugfixes:
+      - With Elastic IP failover, ``trial`` could stop measuring a ``reboot`` or ``stop``
+        before the traffic had moved, and then reported no downtime.
       deprecated_features:
       - The modules ``nat_host`` and ``nat_addresses``, and the filters ``address_problem``,
         ``cidr_problem``, ``cidrs_behind``, ``client_subnet_problem``, ``default_route_problem``

@@ -24,6 +24,7 @@
 - name: Record the active node and its standby
   ansible.builtin.set_fact:
     __trial_active_node: "{{ __trial_service_status.holder }}"
+    __trial_active_since: "{{ __trial_service_status.since | default(0, true) }}"
     # Each egress IP has exactly two eligible nodes, even in a larger cluster.
     __trial_standby_node: "{{ __trial_service_status.hosts | map(attribute='name') | difference([__trial_service_status.holder]) | first }}"
 
@@ -55,15 +56,20 @@
 - name: Inject the fault
   ansible.builtin.include_tasks: "faults/{{ __trial_step[0] }}.yml"
 
+# A node that shuts down hands its traffic over. The standby is then the `holder` before any packet has moved, but gets its `since` only at the end.
 - name: Wait until the standby has taken over
   ansible.builtin.command: /usr/local/bin/evernat status --json
   register: __trial_status
   changed_when: false
-  until: __trial_service_status.holder | default('', true) == __trial_standby_node
+  until: __trial_has_taken_over
   retries: "{{ __trial_wanted.timeout }}"
   delay: 1
-  failed_when: __trial_service_status.holder | default('', true) != __trial_standby_node
+  failed_when: not __trial_has_taken_over
   delegate_to: "{{ __trial_standby_node }}"
+  vars:
+    __trial_has_taken_over: >-
+      {{ __trial_service_status.holder | default('', true) == __trial_standby_node
+         and __trial_service_status.since | default(0, true) > __trial_active_since | float }}
 
 - name: Fetch the client measurements
   evernat.aws.trial_traffic:

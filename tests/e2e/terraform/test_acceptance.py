@@ -16,3 +16,5 @@ def test_a_run_passes_and_reports_the_answers_that_differ(installed, tmp_path):
             "A write takes 0.1 s",
             "An Elastic IP moves at once for all flows",
         }
+        # Each move loses packets for a second here, so a measurement of 0 s would have ended too early.
+        assert min(each["worst_ms"] for each in user.report()[1]["trial"]["faults"].values()) > 500

@@ -75,6 +75,7 @@ def assert_passed(user):
         ("terminate", "planned move", "crash"), 22
     )
     assert faults["crash"]["worst_ms"] > 1000
+    assert all(run["phases"] for run in data["trial"]["runs"]), "the measurement ended before the move"
     there, back = (each["addresses"] for each in data["bypass"].values())
     assert (len(there), there[0], back) == (2, *faults["crash"]["addresses"], there[::-1])
     assert "Launching a new EC2 instance" in text.partition("## AWS's delays")[2].partition("\n## ")[0]

@@ -152,7 +152,7 @@ class Scene:
         """name: of a module, or empty for a command. past: the notes until now, the last of this task."""
         holder, is_first = _holder(past), not past[-1]["asked"]
         has_zones = self.inventory in (ZONES, VERIFIED, TERRAFORM_ZONES) or bool(self.shown)
-        status = _status_in_zones(past) if has_zones else _status(holder)
+        status = _status_in_zones(past) if has_zones else _status(holder, len(past))
         if name and name == self.fails:
             return {"failed": True, "msg": "EC2 does not answer."}
         if name == "ec2_ami_info" and arguments.get("image_ids"):
@@ -303,6 +303,7 @@ def _status_in_zones(past: Sequence[Mapping[str, Any]]) -> str:
             "name": name,
             "home": name,
             "holder": stand_in if name in idle else name,
+            "since": len(past),
             "hosts": [{"name": name}, {"name": stand_in}],
             "elastic_ip": f"203.0.113.{at}",
             "moves": MOVES,
@@ -312,10 +313,10 @@ def _status_in_zones(past: Sequence[Mapping[str, Any]]) -> str:
     return json.dumps({"holder": None, "served": True, "hosts": hosts, "services": services, "troubles": []})
 
 
-def _status(holder: str) -> str:
+def _status(holder: str, since: int) -> str:
     hosts = [{"name": name, "online": True, "ready": True, "serves": name == holder} for name in HOSTS]
     told = {"holder": holder, "served": True, "hosts": hosts, "troubles": [], "replicated": 7, "moves": MOVES}
-    return json.dumps(told)
+    return json.dumps({**told, "since": since})
 
 
 def _as_module_tells(holder: str) -> dict[str, Any]:
