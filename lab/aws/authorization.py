@@ -617,6 +617,7 @@ FINDERS: dict[str, Callable[[Parameters, Any], Iterable[Resource]]] = {
     "StopInstances": _INSTANCES,
     "RebootInstances": _INSTANCES,
     "TerminateInstances": _INSTANCES,
+    "GetConsoleOutput": _INSTANCES,
     "RunInstances": _launch,
     "AssociateAddress": _with_holder(
         ("AllocationId", elastic_ip), ("NetworkInterfaceId", interface), ("InstanceId", instance)

@@ -20,7 +20,7 @@ NODE_COMMANDS = {
     "status": "sudo evernat status 2>&1 || true",
     "journal": f"sudo journalctl --no-pager --output=short-iso --lines={LOG_LINES} --priority=notice",
     "journal of evernat": f"sudo journalctl --no-pager --output=short-iso --lines={LOG_LINES} --unit='evernat*'",
-    "failover log": f"sudo journalctl --no-pager --output=short-iso --grep=action= | tail -n {LOG_LINES}",
+    "failover log": f"sudo journalctl --no-pager --output=short-iso --grep='action=[a-z]' | tail -n {LOG_LINES}",
     "cloud-init output": f"sudo tail -n {LOG_LINES} /var/log/cloud-init-output.log",
 }
 

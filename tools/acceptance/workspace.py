@@ -25,7 +25,7 @@ DROPPED_VARIABLES = ("ANSIBLE_", "TF_CLI_ARGS", "TF_DATA_DIR", "TF_VAR_", "TF_WO
 DEFAULT_COLLECTIONS = "~/.ansible/collections:/usr/share/ansible/collections"
 COMMAND_SECONDS, SSH_SECONDS, PROGRESS_SECONDS, END_SECONDS = 5400.0, 60.0, 20.0, 30.0
 PROGRESS_LINE = re.compile(r"TASK \[(?:\S+ : )?(.+)\] \**$|module\.nat\.(\S+: (?:Still )?\w+ing)\.\.\.")
-ERROR_LINE = re.compile(r"^(?:fatal:|failed:|ERROR!|\[ERROR\]:|Error:) .*", re.MULTILINE)
+ERROR_LINE = re.compile(r"^(?:fatal:|failed:|Error:) .*$(?!\n\.\.\.ignoring)", re.MULTILINE)
 MAX_ERROR_LINES, MAX_ERROR_LENGTH = 4, 1500
 
 
@@ -98,7 +98,8 @@ class Workspace:
         output = "".join(lines)
         if status != 0:
             ending = f"did not end within {seconds:.0f} s" if status is None else f"ended with exit code {status}"
-            raise Failure("\n".join([f"`{' '.join(argv[:2])}` {ending}.", *error_lines(output)]), output)
+            command = " ".join(word for word in argv[:2] if not word.startswith("-"))
+            raise Failure("\n".join([f"`{command}` {ending}.", *error_lines(output)]), output)
         return output
 
 
@@ -109,9 +110,9 @@ def current_step(lines: list[str]) -> str:
 
 
 def error_lines(output: str) -> list[str]:
-    """Return the last error messages of Ansible or Terraform, or else the last lines."""
-    lines = ERROR_LINE.findall(output) or output.strip().splitlines()
-    return [line[:MAX_ERROR_LENGTH] for line in lines[-MAX_ERROR_LINES:]]
+    """Return the first errors of Ansible or Terraform, which may have caused the others, or else the last lines."""
+    lines = ERROR_LINE.findall(output)[:MAX_ERROR_LINES] or output.strip().splitlines()[-MAX_ERROR_LINES:]
+    return [line[:MAX_ERROR_LENGTH] for line in lines]
 
 
 def _has_ended(process: subprocess.Popen[str], seconds: float) -> bool:

@@ -27,7 +27,7 @@ def test_without_replication_the_run_fails_and_names_the_setting(tmp_path):
         _text, data = user.report()
         assert "connections died" in failed_stage(data)["cause"]
         assert "set router_replication to true" in failed_stage(data)["cause"]
-        assert "action=" in data["logs"][f"{data['name']}-b: failover log"]
+        assert "action=migrate_from" in data["logs"][f"{data['name']}-b: failover log"]
 
 
 def test_a_node_that_cannot_boot_fails_the_run_and_its_console_shows_why(tmp_path):
@@ -37,6 +37,6 @@ def test_a_node_that_cannot_boot_fails_the_run_and_its_console_shows_why(tmp_pat
         _text, data = user.report()
         node = f"{data['name']}-b"
         assert failed_stage(data)["name"] == "Deploy"
-        assert node in failed_stage(data)["cause"]
+        assert f"fatal: [{node}]" in failed_stage(data)["cause"]
         [console] = [text for title, text in data["logs"].items() if title.startswith(node) and "console" in title]
         assert PANIC in console

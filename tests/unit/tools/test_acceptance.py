@@ -27,6 +27,8 @@ PLAYBOOK = """\
 TASK [evernat.aws.router : Install [the] packages] ****
 ok: [nat-a]
 changed: [nat-b]
+fatal: [nat-c]: FAILED! => {}
+...ignoring
 
 TASK [Wait for SSH] ****
 fatal: [nat-b]: FAILED! => {"msg": "no answer"}
