@@ -128,8 +128,8 @@ def test_a_bad_update_stops_the_run_and_spares_the_working_node(pair, clients, s
     [record] = clients.stop().values()
     assert (pair.holder, pair.boot_id(holder), record.died()) == (holder, boot, [])
     assert not unattended.has_update(pair, holder, suffix)
-    limit = ROLLBACK_SECONDS if command == DROP_FORWARDED else 0
-    assert sum(outage.end - outage.start for outage in record.outages) <= limit, record.outages
+    assert record.outages == () or command == DROP_FORWARDED
+    assert sum(outage.end - outage.start for outage in record.outages) <= ROLLBACK_SECONDS, record.outages
     if command == DROP_FORWARDED:
         pair.run(pair.standby, "nft", "delete table inet other")
 
