@@ -78,7 +78,7 @@ class Search:
 
 
 def belongs_to(name: str, tags: Mapping[str, str]) -> bool:
-    """Return whether tags name a run, one of its questions (`NAME-q1`), or its bypass (`NAME in VPC`)."""
+    """Return whether tags name a run, one of its questions (`NAME-q01`), or its bypass (`NAME in VPC`)."""
     values = [tags[key] for key in NAME_TAGS if key in tags]
     return any(value == name or value.startswith((f"{name}-", f"{name} in ")) for value in values)
 

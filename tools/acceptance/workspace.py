@@ -58,9 +58,8 @@ class Workspace:
         self.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "acceptance", "-f", str(self.key))
         self.run("ansible-galaxy", "collection", "install", "--force", str(CLONE))
 
-    def write(self, name: str, data: Mapping[str, Any]) -> str:
+    def write(self, name: str, data: Mapping[str, Any]) -> None:
         (self.folder / name).write_text(json.dumps(data, indent=2))
-        return name
 
     def playbook(self, name: str, *arguments: str, **variables: Any) -> str:
         return self.run("ansible-playbook", f"evernat.aws.{name}", *arguments, "-e", json.dumps(variables))
