@@ -19,17 +19,26 @@ RUN_SECONDS = 5400.0
 POLICY_FILES = ("playbooks/operator-policy.json", "playbooks/bypass-policy.json", "tools/acceptance/policy.json")
 
 
+def policies(*more_files):
+    return [(ROOT / name).read_text() for name in (*POLICY_FILES, *more_files)]
+
+
 def user_credentials(client, tool):
-    """Create a role with the policies that the manual names, and return its credentials as environment variables."""
-    documents = [(ROOT / name).read_text() for name in POLICY_FILES]
+    """Return the credentials of a new role with the policies that the manual names."""
+    documents = policies()
     if tool == "terraform":
         documents += re.findall(
             r"^```json\n(.*?)^```$", (ROOT / "docs/terraform-reference.md").read_text(), re.M | re.S
         )
+    return role_credentials(client, f"{tool}-user", documents)
+
+
+def role_credentials(client, name, documents):
+    """Create a role with these policies, and return its credentials as environment variables."""
     iam = client("iam")
-    role = iam.create_role(RoleName=f"{tool}-user", AssumeRolePolicyDocument=json.dumps({"Statement": []}))["Role"]
+    role = iam.create_role(RoleName=name, AssumeRolePolicyDocument=json.dumps({"Statement": []}))["Role"]
     for number, document in enumerate(documents):
-        policy = iam.create_policy(PolicyName=f"{tool}-{number}", PolicyDocument=document)["Policy"]
+        policy = iam.create_policy(PolicyName=f"{name}-{number}", PolicyDocument=document)["Policy"]
         iam.attach_role_policy(RoleName=role["RoleName"], PolicyArn=policy["Arn"])
     keys = client("sts").assume_role(RoleArn=role["Arn"], RoleSessionName="user", DurationSeconds=43200)["Credentials"]
     return {

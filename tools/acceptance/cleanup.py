@@ -5,20 +5,18 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import partial
 from typing import NamedTuple
 
 from botocore.exceptions import BotoCoreError, ClientError
 
-from tools.acceptance.account import DENIED_CODES, RUN_TAG, Account, Json, code_of, filters, tags_of
+from tools.acceptance.account import DENIED_CODES, RUN_TAG, SERVICES, Account, Json, code_of, filters, tags_of
 
 # These have the cluster's name, which is the run's. The resources of `trial` and `bypass` may have no other tag.
 PRODUCT_TAGS = ["evernat:pair", "evernat:host", "evernat:trial", "evernat:gateway-for"]
 NAME_TAGS = [RUN_TAG, *PRODUCT_TAGS]
-GONE_STATES = ("terminated", "deleted", "deregistered", "DELETE_COMPLETE")
-BUSY_STATES = ("shutting-down", "deleting", "Delete in progress", "DELETE_IN_PROGRESS")
 PASS_SECONDS, LIMIT_SECONDS = 3.0, 1200.0
 CLEAN_PASSES = 2  # EC2 may not list a resource that was created a moment ago
 DENIED_PASSES = 5  # without progress, before giving up
@@ -34,36 +32,68 @@ class Resource(NamedTuple):
 Finder = Callable[[Account, str], Iterator[Resource]]
 
 
-class Ec2Kind(NamedTuple):
+@dataclass(frozen=True)
+class Ec2Kind:
     label: str
     describe: str
     path: str
     id_key: str  # in the description, and in the call that deletes it
-    delete: str
+    delete: str | Callable[[Account, Json], object]  # that call, or a function of the description
+    gone_states: tuple[str, ...] = ()  # EC2 lists deleted resources for up to an hour
+    busy_states: tuple[str, ...] = ()
+    search_parameters: Json = field(default_factory=dict)
+
+
+def _terminate(account: Account, instance: Json) -> None:
+    account.ec2.terminate_instances(InstanceIds=[instance["InstanceId"]])
+
+
+def _delete_internet_gateway(account: Account, gateway: Json) -> None:
+    for attachment in gateway.get("Attachments", ()):
+        account.ec2.detach_internet_gateway(InternetGatewayId=gateway["InternetGatewayId"], VpcId=attachment["VpcId"])
+    account.ec2.delete_internet_gateway(InternetGatewayId=gateway["InternetGatewayId"])
 
 
 # In the order of their deletion.
 EC2_KINDS = (
-    Ec2Kind("instance", "describe_instances", "Reservations[].Instances[]", "InstanceId", "terminate_instances"),
-    Ec2Kind("NAT gateway", "describe_nat_gateways", "NatGateways", "NatGatewayId", "delete_nat_gateway"),
+    Ec2Kind(
+        "instance", "describe_instances", "Reservations[].Instances[]", "InstanceId", _terminate,
+        gone_states=("terminated",), busy_states=("shutting-down",),
+    ),
+    Ec2Kind(
+        "NAT gateway", "describe_nat_gateways", "NatGateways", "NatGatewayId", "delete_nat_gateway",
+        gone_states=("deleted", "failed"), busy_states=("deleting",),
+    ),
     Ec2Kind(
         "launch template", "describe_launch_templates", "LaunchTemplates", "LaunchTemplateId", "delete_launch_template"
     ),
-    Ec2Kind("AMI", "describe_images", "Images", "ImageId", "deregister_image"),
-    Ec2Kind("snapshot", "describe_snapshots", "Snapshots", "SnapshotId", "delete_snapshot"),
-    Ec2Kind("volume", "describe_volumes", "Volumes", "VolumeId", "delete_volume"),
+    Ec2Kind(  # a pending AMI's snapshot may yet appear
+        "AMI", "describe_images", "Images", "ImageId", "deregister_image",
+        gone_states=("deregistered",), busy_states=("pending",), search_parameters={"Owners": ["self"]},
+    ),
+    Ec2Kind(
+        "snapshot", "describe_snapshots", "Snapshots", "SnapshotId", "delete_snapshot",
+        search_parameters={"OwnerIds": ["self"]},
+    ),
+    Ec2Kind(
+        "volume", "describe_volumes", "Volumes", "VolumeId", "delete_volume",
+        gone_states=("deleted",), busy_states=("deleting",),
+    ),
     Ec2Kind(
         "ENI", "describe_network_interfaces", "NetworkInterfaces", "NetworkInterfaceId", "delete_network_interface"
     ),
     Ec2Kind("Elastic IP", "describe_addresses", "Addresses", "AllocationId", "release_address"),
     Ec2Kind("key pair", "describe_key_pairs", "KeyPairs", "KeyName", "delete_key_pair"),
-    Ec2Kind("placement group", "describe_placement_groups", "PlacementGroups", "GroupName", "delete_placement_group"),
+    Ec2Kind(
+        "placement group", "describe_placement_groups", "PlacementGroups", "GroupName", "delete_placement_group",
+        gone_states=("deleted",), busy_states=("deleting",),
+    ),
     Ec2Kind("security group", "describe_security_groups", "SecurityGroups", "GroupId", "delete_security_group"),
     Ec2Kind("subnet", "describe_subnets", "Subnets", "SubnetId", "delete_subnet"),
     Ec2Kind("route table", "describe_route_tables", "RouteTables", "RouteTableId", "delete_route_table"),
     Ec2Kind(
         "internet gateway", "describe_internet_gateways", "InternetGateways", "InternetGatewayId",
-        "delete_internet_gateway",
+        _delete_internet_gateway,
     ),
     Ec2Kind("VPC", "describe_vpcs", "Vpcs", "VpcId", "delete_vpc"),
 )  # fmt: skip
@@ -83,11 +113,17 @@ def belongs_to(name: str, tags: Mapping[str, str]) -> bool:
     return any(value == name or value.startswith((f"{name}-", f"{name} in ")) for value in values)
 
 
-def find(account: Account, name: str) -> Search:
-    ec2_finders = [partial(_ec2_resources, kind) for kind in EC2_KINDS]
-    finders: list[Finder] = [_groups, _stacks, _alarms, *ec2_finders, _profiles, _roles, _buckets]
+def find(account: Account, name: str, services: Collection[str] = SERVICES) -> Search:
+    finders: dict[str, list[Finder]] = {
+        "autoscaling": [_groups],
+        "cloudformation": [_stacks],
+        "cloudwatch": [_alarms],
+        "ec2": [partial(_ec2_resources, kind) for kind in EC2_KINDS],
+        "iam": [_profiles, _roles],
+        "s3": [_buckets],
+    }
     search = Search()
-    for finder in finders:
+    for finder in (each for service in finders if service in services for each in finders[service]):
         try:
             search.resources += finder(account, name)
         except (BotoCoreError, ClientError) as error:
@@ -96,7 +132,9 @@ def find(account: Account, name: str) -> Search:
     return search
 
 
-def remove_all(account: Account, name: str, show: Callable[[str], None] = lambda line: None) -> list[str]:
+def remove_all(
+    account: Account, name: str, show: Callable[[str], None] = lambda line: None, services: Collection[str] = SERVICES
+) -> list[str]:
     """Delete a run's resources, and return those that may remain, each with the reason.
 
     Each pass tries all that remain. AWS refuses those that another one still depends on.
@@ -104,7 +142,7 @@ def remove_all(account: Account, name: str, show: Callable[[str], None] = lambda
     deadline, clean_passes, denied_passes = time.monotonic() + LIMIT_SECONDS, 0, 0
     previous: list[str] = []
     while True:
-        search = find(account, name)
+        search = find(account, name, services)
         labels = [resource.label for resource in search.resources]
         if labels and labels != previous:
             show(f"{len(labels)} left, such as {labels[0]}")
@@ -136,24 +174,20 @@ def _is_permanent(error: Exception) -> bool:
 
 
 def _ec2_resources(kind: Ec2Kind, account: Account, name: str) -> Iterator[Resource]:
-    own: Json = {"AMI": {"Owners": ["self"]}, "snapshot": {"OwnerIds": ["self"]}}.get(kind.label, {})
-    for each in account.items("ec2", kind.describe, kind.path, Filters=filters(tag_key=NAME_TAGS), **own):
-        state = each["State"]["Name"] if kind.label == "instance" else each.get("State")
-        is_gone = state in GONE_STATES or (kind.label, state) == ("NAT gateway", "failed")  # listed for an hour
-        if belongs_to(name, tags_of(each)) and not is_gone:
-            is_busy = state in BUSY_STATES or (kind.label, state) == ("AMI", "pending")  # its snapshot may yet appear
+    parameters = {"Filters": filters(tag_key=NAME_TAGS), **kind.search_parameters}
+    for each in account.items("ec2", kind.describe, kind.path, **parameters):
+        state = each["State"]["Name"] if isinstance(each.get("State"), dict) else each.get("State")
+        if belongs_to(name, tags_of(each)) and state not in kind.gone_states:
+            label, delete = f"{kind.label} {each[kind.id_key]}", partial(_delete_ec2, kind, account, each)
             is_product = not tags_of(each).keys().isdisjoint(PRODUCT_TAGS)
-            label = f"{kind.label} {each[kind.id_key]}"
-            yield Resource(label, partial(_delete_ec2, kind, account, each), is_busy, is_product)
+            yield Resource(label, delete, state in kind.busy_states, is_product)
 
 
 def _delete_ec2(kind: Ec2Kind, account: Account, resource: Json) -> None:
-    identifier = resource[kind.id_key]
-    if kind.label == "internet gateway":
-        for attachment in resource.get("Attachments", ()):
-            account.ec2.detach_internet_gateway(InternetGatewayId=identifier, VpcId=attachment["VpcId"])
-    parameters = {"InstanceIds": [identifier]} if kind.label == "instance" else {kind.id_key: identifier}
-    getattr(account.ec2, kind.delete)(**parameters)
+    if isinstance(kind.delete, str):
+        getattr(account.ec2, kind.delete)(**{kind.id_key: resource[kind.id_key]})
+    else:
+        kind.delete(account, resource)
 
 
 def scaling_groups(account: Account, name: str) -> list[Json]:
@@ -165,14 +199,14 @@ def _groups(account: Account, name: str) -> Iterator[Resource]:
     for group in scaling_groups(account, name):
         key = group["AutoScalingGroupName"]
         delete = partial(account.autoscaling.delete_auto_scaling_group, AutoScalingGroupName=key, ForceDelete=True)
-        yield Resource(f"Auto Scaling group {key}", delete, group.get("Status") in BUSY_STATES)
+        yield Resource(f"Auto Scaling group {key}", delete, group.get("Status") == "Delete in progress")
 
 
 def _stacks(account: Account, name: str) -> Iterator[Resource]:
     for stack in account.items("cloudformation", "describe_stacks", "Stacks"):
-        if belongs_to(name, tags_of(stack)) and stack["StackStatus"] not in GONE_STATES:
+        if belongs_to(name, tags_of(stack)) and stack["StackStatus"] != "DELETE_COMPLETE":
             delete = partial(account.clients["cloudformation"].delete_stack, StackName=stack["StackId"])
-            yield Resource(f"stack {stack['StackName']}", delete, stack["StackStatus"] in BUSY_STATES)
+            yield Resource(f"stack {stack['StackName']}", delete, stack["StackStatus"] == "DELETE_IN_PROGRESS")
 
 
 def _alarms(account: Account, name: str) -> Iterator[Resource]:

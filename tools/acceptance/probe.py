@@ -37,8 +37,10 @@ class Probe:
     def __init__(self, account: Account, network: Network, name: str) -> None:
         self.account, self.network, self.name = account, network, name
         self.ec2, self.wait, self.once_visible = account.ec2, account.wait, account.once_visible
+        self.services = {"autoscaling", "ec2"}  # where its resources are. Searching IAM is slow in a large account
 
     def happens(self, condition: Callable[[], object]) -> bool:
+        """Return whether the condition becomes true before the usual deadline."""
         try:
             return bool(self.wait(condition, "the answer"))
         except TimedOut:
@@ -87,6 +89,7 @@ class Probe:
             except ClientError:  # IAM takes seconds to propagate
                 return None
 
+        self.services.add("iam")
         iam, sts = self.account.iam, self.account.clients["sts"]
         trust = policy({"Principal": {"AWS": sts.get_caller_identity()["Account"]}, "Action": "sts:AssumeRole"})
         tags = [{"Key": RUN_TAG, "Value": self.name}]

@@ -52,8 +52,8 @@ def ask_all(account: Account, network: Network, name: str, show: Callable[[str],
         except (Failure, BotoCoreError, ClientError) as error:
             return Answer(each.assumption, None, str(error))
         finally:
-            if not account.stopping.is_set():
-                cleanup.remove_all(account, probe.name)  # frees the quota. The run's last stage repeats it
+            if not account.stopping.is_set():  # free the quota. The run's last stage reports what remains
+                cleanup.remove_all(account, probe.name, services=probe.services)
 
     pool = ThreadPoolExecutor(AT_ONCE)
     try:
@@ -73,6 +73,7 @@ def ask_all(account: Account, network: Network, name: str, show: Callable[[str],
 
 @question("An association can be repeated with `AllowReassociation=false`")
 def repeated_association(probe: Probe) -> str:
+    """The API reference calls the operation idempotent, but not specifically with AllowReassociation=false."""
     address = Address(probe)
     associations = {address.associate(0)}
     seen = outcome(lambda: associations.add(address.associate(0)))
@@ -81,6 +82,7 @@ def repeated_association(probe: Probe) -> str:
 
 @question("The refusal names the current association", "named")
 def refusal(probe: Probe) -> str:
+    """The API reference does not specify the message."""
     address = Address(probe)
     address.associate(0)
     current = address.associate(1, force=True)
@@ -112,6 +114,7 @@ def simultaneous_associations(probe: Probe) -> str:
 
 @question("Disassociating an old association ID fails", "InvalidAssociationID.NotFound")
 def old_association(probe: Probe) -> str:
+    """The API reference says that the call succeeds. Other projects report this error."""
     address = Address(probe)
     old = address.associate(0)
     address.associate(1, force=True)
@@ -139,6 +142,7 @@ def read_order(probe: Probe) -> str:
 
 @question("A dry run checks permissions before the state", "UnauthorizedOperation")
 def dry_run(probe: Probe) -> str:
+    """The API reference does not say which error a dry run returns if both apply."""
     address = Address(probe)
     address.associate(0)
     reader = probe.role_client("ec2", {"Action": "ec2:DescribeAddresses", "Resource": "*"})
@@ -149,6 +153,8 @@ def dry_run(probe: Probe) -> str:
 
 @question("A route to a stopped instance is a blackhole", "blackhole")
 def stopped_target(probe: Probe) -> str:
+    """The API reference names only a terminated instance."""
+
     def state() -> str:
         tables = probe.ec2.describe_route_tables(Filters=filters(route_table_id=table))["RouteTables"]
         routes = [route for each in tables for route in each["Routes"] if route.get("NetworkInterfaceId") == eni]
@@ -186,6 +192,7 @@ def gateway_address(probe: Probe) -> str:
 
 @question("Auto Scaling launches with an existing ENI, also with several instance types")
 def existing_eni(probe: Probe) -> str:
+    """The user guide allows an existing ENI, but does not mention it for mixed instances policies."""
     plain, mixed = Group(probe), Group(probe, "mixed")
     plain.create_template()
     mixed.create_template()
@@ -206,6 +213,7 @@ def launch_options(probe: Probe) -> str:
 
 @question("A group without subnets accepts a running instance, and launches once its ENI is free")
 def adoption(probe: Probe) -> str:
+    """As `site` does it: the template's ENI is in use, and the instance is in a placement group."""
     group, placement = Group(probe), probe.new_placement_group()
     instance = probe.launch(group.eni, Placement=placement)
     group.create_template(Placement=placement)
@@ -223,6 +231,7 @@ def adoption(probe: Probe) -> str:
 
 @question("An instance that is terminated during its launch hook is replaced at once", "replaced")
 def terminated_during_hook(probe: Probe) -> str:
+    """Auto Scaling may wait for the heartbeat timeout, which is longer than this question waits."""
     group = Group(probe)
     hook = {"LifecycleHookName": "ready", "LifecycleTransition": "autoscaling:EC2_INSTANCE_LAUNCHING"}
     group.start(LifecycleHookSpecificationList=[{**hook, "HeartbeatTimeout": 3600}])
@@ -233,6 +242,7 @@ def terminated_during_hook(probe: Probe) -> str:
 
 @question("An instance that was terminated in Standby can be detached")
 def terminated_in_standby(probe: Probe) -> str:
+    """The user guide says only that such an instance counts as healthy until it leaves Standby."""
     group = Group(probe)
     group.start()
     instances = [group.wait_for("InService")]
@@ -246,6 +256,8 @@ def terminated_in_standby(probe: Probe) -> str:
 
 @question("A group rejects a pending AMI", "ValidationError")
 def pending_image(probe: Probe) -> str:
+    """The user guide ("AMI issues") documents only the failed launch."""
+
     def state() -> str:
         images = probe.ec2.describe_images(Filters=filters(image_id=image))["Images"]
         return str(images[0]["State"]) if images else ""
@@ -263,7 +275,7 @@ def pending_image(probe: Probe) -> str:
 
 @question("A force-deleted group outlasts its instance", "terminated")
 def forced_deletion(probe: Probe) -> str:
-    """Return the instance's state when the group has vanished."""
+    """Return the instance's state when the group has vanished. The API reference allows either order."""
     group = Group(probe)
     group.start()
     instance = group.wait_for("InService")
@@ -277,6 +289,7 @@ def forced_deletion(probe: Probe) -> str:
 
 @question("`ec2:Attribute` does not cover attachments", "UnauthorizedOperation")
 def attribute_key(probe: Probe) -> str:
+    """See https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/iam-policies-for-amazon-ec2.html#attribute-key."""
     eni = probe.new_eni()
     [instance] = probe.account.instances(instance_id=probe.launch(eni))
     action = "ec2:ModifyNetworkInterfaceAttribute"
@@ -295,7 +308,10 @@ def attribute_key(probe: Probe) -> str:
 
 @question("The template version's condition key covers a mixed instances policy", f"{SUCCESS}, AccessDenied")
 def version_key(probe: Probe) -> str:
-    """Return the outcomes with a numbered version and with the default version."""
+    """Return the outcomes with a numbered version and with the default version.
+
+    The user guide does not say which parameters the key is taken from.
+    """
     group = Group(probe)
     group.start(DesiredCapacity=0)
     arn = probe.wait(group.describe, "a new group")["AutoScalingGroupARN"]
@@ -314,6 +330,7 @@ def version_key(probe: Probe) -> str:
 
 @question("Listing Block Public Access exclusions needs a page size", "MissingParameter")
 def exclusions(probe: Probe) -> str:
+    """Other projects report this requirement. The API reference calls the parameter optional."""
     if not hasattr(probe.ec2, "describe_vpc_block_public_access_exclusions"):
         raise Failure("This version of boto3 lacks the call. Upgrade it.")
     return outcome(probe.ec2.describe_vpc_block_public_access_exclusions)

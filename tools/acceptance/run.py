@@ -162,13 +162,15 @@ class Run:
         """Remove the cluster with its own tool, and check that only this program's resources remain."""
 
         def leftovers() -> list[str]:
-            return [each.label for each in cleanup.find(self._account, self._name).resources if each.is_product]
+            search = cleanup.find(self._account, self._name)
+            found = [each.label for each in search.resources if each.is_product]
+            return found + [f"{label}: {error}" for label, error in search.errors.items()]
 
         self._deployer.remove()
         try:
             self._account.wait(lambda: not leftovers(), "the cluster's resources to vanish", 120)
         except Failure as error:
-            raise Failure(f"{error} These remain: {', '.join(leftovers())}.") from None
+            raise Failure(f"{error} These may remain: {', '.join(leftovers())}.") from None
 
     def _clean_up(self) -> None:
         if remaining := cleanup.remove_all(self._account, self._name, self._detail):

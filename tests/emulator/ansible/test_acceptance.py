@@ -5,11 +5,13 @@
 from __future__ import annotations
 
 import json
+import re
 import signal
 
 import pytest
 
 from lab.aws.settings import ACCOUNT_ID, DEBIAN_13_AMI
+from tests.support.acceptance import policies, role_credentials
 from tests.support.emulator.acceptance_account import QUESTIONS, acceptance_account
 
 SSH = ("--ssh-from", "192.0.2.50")
@@ -49,6 +51,39 @@ def test_it_refuses_a_region_with_too_few_elastic_ips(account, monkeypatch):
     assert account.user.test("ansible", *SSH, "--yes") == 2
     assert "needs 4 Elastic IPs, and the quota in eu-west-1 leaves 3" in account.user.output
     assert account.aws.calls.mutating(mark) == []
+
+
+def test_a_profile_overrides_the_keys_in_the_environment(account, monkeypatch, tmp_path):
+    environment = account.user.environment
+    keys = [f"{name.lower()} = {value}" for name, value in environment.items() if re.match("AWS_(ACCESS|SE)", name)]
+    (tmp_path / "config").write_text("\n".join(['[profile "sand box"]', *keys]))
+    monkeypatch.setitem(environment, "AWS_CONFIG_FILE", str(tmp_path / "config"))
+    for name, value in role_credentials(account.client, "no-permissions", []).items():
+        monkeypatch.setitem(environment, name, value)
+    assert account.user.test("ansible", *SSH, answer="no\n") == 2
+    assert "UnauthorizedOperation" in account.user.output
+
+    assert account.user.test("ansible", *SSH, "--profile", "sand box", answer="no\n") == 2
+    assert "--region eu-west-1 --profile 'sand box'" in account.user.output
+
+
+@pytest.mark.slow
+def test_the_cleanup_command_deletes_only_the_runs_alarms(account, monkeypatch):
+    for name, value in role_credentials(
+        account.client, "alarms-user", policies("playbooks/alarms-policy.json")
+    ).items():
+        monkeypatch.setitem(account.user.environment, name, value)
+    before, cloudwatch = account.inventory(), account.client("cloudwatch")
+    alarm = {"Namespace": "evernat", "MetricName": "Served", "Statistic": "Maximum", "Period": 60, "Threshold": 1}
+    names = [f"evernat/{cluster}/served" for cluster in ("nat-test-0123abcd", "nat-test-0123abce", "nat")]
+    for name in names:
+        cloudwatch.put_metric_alarm(
+            AlarmName=name, EvaluationPeriods=1, ComparisonOperator="LessThanThreshold", **alarm
+        )
+
+    assert account.user.run("cleanup", "nat-test-0123abcd") == 0
+
+    assert set(account.inventory()["alarms"]) - set(before["alarms"]) == set(names[1:])
 
 
 @pytest.mark.slow

@@ -5,14 +5,21 @@
 from __future__ import annotations
 
 import copy
+import re
 
 import pytest
+from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import bypass
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import TRIAL_TAG
 
+from lab import ROOT
 from tools.acceptance import web_client
 from tools.acceptance.__main__ import main
-from tools.acceptance.cleanup import belongs_to
+from tools.acceptance.cleanup import PRODUCT_TAGS, belongs_to
 from tools.acceptance.deployers import changed_tasks
+from tools.acceptance.network import DEBIAN_OWNER
 from tools.acceptance.report import Report, Stage, as_data, as_markdown, redact, traffic_answers, trial_failures
+from tools.acceptance.run import BYPASS_TAG
 from tools.acceptance.workspace import current_step, error_lines
 
 NAME = "nat-test-0123abcd"
@@ -140,3 +147,14 @@ def test_the_web_clients_log_gives_the_gap_and_the_addresses():
     assert web_client.summarize(requests) == {
         "requests": 4, "failed": 2, "longest_gap_s": 7.5, "addresses": ["192.0.2.1", "192.0.2.2"],
     }  # fmt: skip
+
+
+def test_it_searches_for_the_tags_that_the_product_sets():
+    assert set(PRODUCT_TAGS) == {pair_info.PAIR_TAG, pair_info.HOST_TAG, pair_info.GATEWAY_TAG, TRIAL_TAG}
+    assert BYPASS_TAG == bypass.TAG
+
+
+@pytest.mark.parametrize("path", ["roles/provision/vars/main.yml", "roles/trial/vars/main.yml", "terraform/image.tf"])
+def test_it_trusts_the_same_debian_account_as_the_product(path):
+    lines = [line for line in (ROOT / path).read_text().splitlines() if "debian" in line]
+    assert set(re.findall(r"\b\d{12}\b", "\n".join(lines))) == {DEBIAN_OWNER}
