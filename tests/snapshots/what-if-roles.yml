@@ -343,6 +343,10 @@ a trial of a host per zone, with a service away from home:
     - wait_until_healthy.yml: Fail back to the preferred nodes
     - wait_until_healthy.yml: Wait until the cluster is healthy after failback
     - measure.yml: Time the EC2 calls of a failover
+a trial would terminate a node that nothing replaces:
+  role: trial
+  with: {__trial_faults: [terminate], __trial_hosts: [nat-a, nat-b], __trial_scaling_groups: {nat-a: nat-a}}
+  shows: [find.yml: Check that a terminated instance would be replaced]
 nobody serves:
   role: trial
   with: {__trial_status: {stdout: {served: false, hosts: []}}}
