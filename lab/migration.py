@@ -26,7 +26,7 @@ SERVER = (SERVER_ADDRESSES[0], 7007)
 UDP_SOURCE_PORT = 51820
 INTERVAL_SECONDS = 0.1
 REPLY_SECONDS = 0.5
-RECOVERY_SECONDS = 30.0  # a flow that is silent for this long after the step is dead
+RECOVERY_SECONDS = 30.0  # a flow is dead if it is silent after the step for this long, plus the step's outage
 MAX_STEP_SECONDS = 3600.0
 ALLOWED_DOWNTIME_SECONDS = 5.0  # for each step, in addition to the injected AWS delays
 
@@ -68,12 +68,14 @@ def observe(fabric: Fabric, clients: Sequence[str], step: Callable[[], object]) 
                 for name, own in flows.items()
                 for flow in own
             ]
-            silent = _wait_for_replies(every)
+            silent = _wait_for_replies(every, RECOVERY_SECONDS)
             assert not silent, f"no NAT before the step: {[flow.name for flow in silent]}"
             for flow in every:
                 del flow.attempts[:-1]
             step()
-            silent = _wait_for_replies(every)
+            # TCP doubles its retransmission timeout, so an open connection can stall for twice as long as an outage.
+            outage = max(downtime(new.attempts) for new, _udp, _long in flows.values())
+            silent = _wait_for_replies(every, RECOVERY_SECONDS + outage)
         finally:
             stop.set()
     for each in running:
@@ -95,12 +97,12 @@ def downtime(attempts: Sequence[Attempt]) -> float:
     return round(sum(then.began - each.began for each, then in zip(attempts, attempts[1:]) if not each.address), 2)
 
 
-def _wait_for_replies(flows: Sequence[_Flow]) -> list[_Flow]:
+def _wait_for_replies(flows: Sequence[_Flow], seconds: float) -> list[_Flow]:
     """Wait until each flow gets a reply to a new request. Return the flows that do not."""
     began = time.monotonic()
     while True:
         silent = [flow for flow in flows if not any(each.address and each.began > began for each in flow.attempts[-1:])]
-        if not silent or time.monotonic() > began + RECOVERY_SECONDS:
+        if not silent or time.monotonic() > began + seconds:
             return silent
         time.sleep(INTERVAL_SECONDS)
 
