@@ -12,7 +12,7 @@ import socket
 import socketserver
 import threading
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
@@ -26,7 +26,7 @@ SERVER = (SERVER_ADDRESSES[0], 7007)
 UDP_SOURCE_PORT = 51820
 INTERVAL_SECONDS = 0.1
 REPLY_SECONDS = 0.5
-RECOVERY_SECONDS = 30.0  # a flow is dead if it is silent after the step for this long, plus the step's outage
+RECOVERY_SECONDS = 30.0  # a flow is dead if it is silent for this long after the step
 MAX_STEP_SECONDS = 3600.0
 ALLOWED_DOWNTIME_SECONDS = 5.0  # for each step, in addition to the injected AWS delays
 
@@ -68,14 +68,16 @@ def observe(fabric: Fabric, clients: Sequence[str], step: Callable[[], object]) 
                 for name, own in flows.items()
                 for flow in own
             ]
-            silent = _wait_for_replies(every, RECOVERY_SECONDS)
+            timeouts = dict.fromkeys(every, RECOVERY_SECONDS)
+            silent = _wait_for_replies(timeouts)
             assert not silent, f"no NAT before the step: {[flow.name for flow in silent]}"
             for flow in every:
                 del flow.attempts[:-1]
             step()
             # TCP doubles its retransmission timeout, so an open connection can stall for twice as long as an outage.
-            outage = max(downtime(new.attempts) for new, _udp, _long in flows.values())
-            silent = _wait_for_replies(every, RECOVERY_SECONDS + outage)
+            for new, _udp, long in flows.values():
+                timeouts[long] += downtime(new.attempts)
+            silent = _wait_for_replies(timeouts)
         finally:
             stop.set()
     for each in running:
@@ -97,13 +99,15 @@ def downtime(attempts: Sequence[Attempt]) -> float:
     return round(sum(then.began - each.began for each, then in zip(attempts, attempts[1:]) if not each.address), 2)
 
 
-def _wait_for_replies(flows: Sequence[_Flow], seconds: float) -> list[_Flow]:
-    """Wait until each flow gets a reply to a new request. Return the flows that do not."""
+def _wait_for_replies(timeouts: Mapping[_Flow, float]) -> list[_Flow]:
+    """Wait until each flow gets a reply to a new request. Return the flows that exceed their timeout in seconds."""
     began = time.monotonic()
+    late: set[_Flow] = set()
     while True:
-        silent = [flow for flow in flows if not any(each.address and each.began > began for each in flow.attempts[-1:])]
-        if not silent or time.monotonic() > began + seconds:
-            return silent
+        silent = {flow for flow in timeouts if not flow.has_reply_since(began)}
+        late |= {flow for flow in silent if time.monotonic() > began + timeouts[flow]}
+        if silent <= late:
+            return [flow for flow in timeouts if flow in late]
         time.sleep(INTERVAL_SECONDS)
 
 
@@ -125,6 +129,10 @@ class _Flow:
             self.attempts.append(Attempt(began, reply.decode().partition("\n")[0]))
         if self._socket:
             self._socket.close()
+
+    def has_reply_since(self, moment: float) -> bool:
+        """Return whether the latest request began after `moment` and got a reply."""
+        return any(each.address and each.began > moment for each in self.attempts[-1:])
 
     def _request(self) -> bytes:
         raise NotImplementedError
