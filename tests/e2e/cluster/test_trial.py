@@ -38,13 +38,13 @@ def test_its_client_sees_what_ours_sees(pair: PairUnderTest) -> None:
     assert left_of_trial(pair.lab) == []
 
 
-@ENI_ONLY
+@BOTH
 def test_it_goes_on_after_a_termination(pair: PairUnderTest) -> None:
-    """The acceptance command's tests cover `terminate` with Elastic IP failover."""
     instances = set(pair.lab.pair())
     _, record = tried(pair, "-e", "trial_faults=terminate,reboot")
     assert [run["fault"] for run in record["runs"]] == ["terminate", "reboot"]
-    assert all(run["traffic"]["outage_ms"] > 0 for run in record["runs"])  # the ENI's move always costs downtime
+    if pair.topology == ENI:  # its move always costs downtime
+        assert all(run["traffic"]["outage_ms"] > 0 for run in record["runs"])
     assert record["harm"] == []
     assert len(set(pair.lab.pair()) - instances) == 1
     assert left_of_trial(pair.lab) == []
