@@ -120,7 +120,12 @@ def test_clients_that_are_cut_off_are_noticed(pair: PairUnderTest, way: str) -> 
             assert any(seen in line for line in failures(run.output)), run.tail(60)
         wait_for("it is over", lambda: not named(pair, holder), SECONDS, lambda: str(named(pair, holder)))
     assert moves == [], "the fault is shared, or the failover is turned off"
-    assert "nat-try" not in pair.run(holder, "ip", "-brief", "link")
+
+    def links() -> str:
+        return pair.run(holder, "ip", "-brief", "link")
+
+    # The watcher runs another trace now, before it clears the record of the failure.
+    wait_for("no probe has left its device behind", lambda: "nat-try" not in links(), SECONDS, links)
 
 
 @BOTH
