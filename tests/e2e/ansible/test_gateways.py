@@ -60,6 +60,7 @@ def test_from_one_gateway_through_an_az_outage_and_a_bypass_and_back() -> None:
         services.wait_settled()
 
         print("The bypass needs no node, and holds after they boot, a failback and a failover.")
+        standby = lab.peer(home)
         nodes = [vpc.active(), home]
         for node in nodes:
             lab.power_cut(node)
@@ -74,7 +75,7 @@ def test_from_one_gateway_through_an_az_outage_and_a_bypass_and_back() -> None:
                 services.move("nat-a", "nat-b")
             services.move("nat-a", "nat-a")
             lab.power_cut(home)
-            wait_for("the standby takes over", lambda: vpc.active() != home, WAIT_SECONDS, str)
+            wait_for("the standby takes over", lambda: vpc.is_active(standby), WAIT_SECONDS, services.told)
             lab.power_on(home)
             services.wait_settled()
             wait_for(

@@ -53,6 +53,10 @@ class Vpc:
     def active(self) -> str:
         return str(self.addresses()[self.address]["InstanceId"])
 
+    def is_active(self, node: str) -> bool:
+        """Return whether the node has the Elastic IP. During a takeover, neither node has it for a moment."""
+        return bool(self.addresses()[self.address].get("InstanceId") == node)
+
     def observe(self, label: str, step: Callable[[], object]) -> list[Observation]:
         seen = migration.observe(self.lab.fabric, [zone.client for zone in self.lab.account.zones], step)
         print(label, seen, flush=True)
