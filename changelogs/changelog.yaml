@@ -387,6 +387,9 @@ releases:
       bugfixes:
       - With Elastic IP failover, ``trial`` could stop measuring a ``reboot`` or ``stop``
         before the traffic had moved, and then reported no downtime.
+      - During a failover or failback, ``verify``, ``site`` and the standby's periodic
+        check could wrongly report that a node's role is denied ``DisassociateAddress``
+        or ``DetachNetworkInterface``.
       deprecated_features:
       - The modules ``nat_host`` and ``nat_addresses``, and the filters ``address_problem``,
         ``cidr_problem``, ``cidrs_behind``, ``client_subnet_problem``, ``default_route_problem``

@@ -54,6 +54,8 @@ class StaleEc2:
     def dry_run(self, parameters: Any, timeout: float) -> None:
         if self.denied & {parameters["Action"], parameters.get("Tag.1.Key"), parameters.get("Tag.2.Key")}:
             raise ApiError(UNAUTHORIZED_CODE, f"not authorized to perform: ec2:{parameters['Action']}")
+        if parameters.get("AssociationId", self.state["association"]) != self.state["association"]:
+            raise ApiError(UNAUTHORIZED_CODE, "not authorized to perform: ec2:DisassociateAddress on elastic-ip/*")
         if parameters["Action"] in self.refusals:
             raise self.refusals[parameters["Action"]]
 

@@ -14,7 +14,7 @@ import pytest
 from _evernat_core import api
 from _evernat_core.api import ApiError
 from _evernat_core.drift import Expected
-from evernat.aws import hedging
+from evernat.aws import denials, hedging
 from evernat.pacemaker import ocf
 from evernat.resources.eip import claim_tags, client, dry_run, migrate, mover
 from evernat.resources.eip.association import FOREIGN, HERE, UNASSOCIATED, WITH_PEER, Association
@@ -38,7 +38,7 @@ AGES = pytest.mark.parametrize("age", [0.0, 2.0, 5.0])
 @pytest.fixture
 def time(monkeypatch: pytest.MonkeyPatch) -> VirtualClock:
     found = VirtualClock()
-    for module in (api, client, eip_witness, hedging, mover):
+    for module in (api, client, denials, eip_witness, hedging, mover):
         monkeypatch.setattr(module, "time", found)
     return found
 
@@ -288,6 +288,18 @@ def test_the_regular_check_names_what_a_takeover_lacks(
     ec2.denied = {action}
     assert action in regular_check(ec2, monkeypatch).trouble
     assert "UnauthorizedOperation" in regular_check(ec2, monkeypatch).trouble
+
+
+@pytest.mark.parametrize("is_denied", [False, True])
+def test_the_regular_check_just_after_a_move_judges_the_new_association(
+    time: VirtualClock, monkeypatch: pytest.MonkeyPatch, is_denied: bool
+) -> None:
+    ec2 = StaleEc2(time, 5.0, holder=B)
+    time.sleep(60)
+    ec2.lead_to(*PLACES[A])
+    ec2.denied = {"DisassociateAddress"} if is_denied else set()
+    trouble = regular_check(ec2, monkeypatch).trouble
+    assert trouble.endswith("not authorized to perform: ec2:DisassociateAddress") if is_denied else trouble == ""
 
 
 def test_a_free_address_is_no_trouble_and_the_check_is_bounded(

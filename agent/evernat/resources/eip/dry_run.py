@@ -12,8 +12,9 @@ import time
 from typing import TYPE_CHECKING
 
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError, MonotonicClock, backoff, retry_api_call
+from evernat.aws import denials
 from evernat.resources.eip import claim_tags, routes
-from evernat.resources.eip.association import associate
+from evernat.resources.eip.association import Association, associate
 from evernat.resources.eip.routes import NAT64_PREFIX, Route
 from evernat.state import managed, nat64
 from evernat.util import parallel
@@ -23,7 +24,6 @@ if TYPE_CHECKING:
 
     from evernat.aws.ec2 import Ec2
     from evernat.aws.hedging import HedgedEc2
-    from evernat.resources.eip.association import Association
     from evernat.resources.eip.client import Client
     from evernat.resources.eip.routes import Target
 
@@ -32,6 +32,26 @@ if TYPE_CHECKING:
 TAG_ACTION = "CreateTags"
 TAGS_DENIED_WARNING = "in a network partition, a node may detect late or never that its peer is active"
 CALLS_PER_THREAD = 6  # more dry runs are made concurrently, so that they take the same time for any number of tables
+
+
+def takeover_refusals(
+    client: Client, seen: Association, interface_id: str, private_ip: str, tables: Sequence[str], timeout: float
+) -> dict[str, ApiError]:
+    """Dry-run a takeover's `calls`, and return the errors like `refused`. Start again if the Elastic IP has moved."""
+    end = time.monotonic() + timeout
+
+    def read() -> str:
+        return client.describe(end - time.monotonic()).association_id
+
+    while True:
+        errors = refused(client.ec2, calls(seen, interface_id, private_ip, tables), end - time.monotonic())
+        fatal = {name: error.code for name, error in errors.items() if not name.startswith(TAG_ACTION)}
+        if fatal != {"DisassociateAddress": UNAUTHORIZED_CODE}:
+            return errors
+        current = denials.current_id(read, seen.association_id, end - time.monotonic())
+        if current == seen.association_id:
+            return errors
+        seen = Association(seen.allocation_id, current)
 
 
 def calls(seen: Association, interface_id: str, private_ip: str, tables: Sequence[str]) -> list[Mapping[str, str]]:

@@ -30,8 +30,9 @@ def validate(call: Call, deps: Dependencies | None = None) -> int:
             raise Failure("; ".join(missing))
         association = deps.elastic_ip.describe(call.deadline.left())
         tables = settings.route_tables or ()
-        calls = dry_run.calls(association, settings.interface_id, settings.private_ip, tables)
-        refused = dry_run.refused(deps.elastic_ip.ec2, calls, call.deadline.left())
+        refused = dry_run.takeover_refusals(
+            deps.elastic_ip, association, settings.interface_id, settings.private_ip, tables, call.deadline.left()
+        )
         if refused:
             raise Failure(dry_run.format_refusals(refused))
         if refusal := dry_run.nat64_refusal(deps.elastic_ip, settings.interface_id, tables, call.deadline.left()):

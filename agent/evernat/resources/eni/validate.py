@@ -8,10 +8,11 @@ the resource's parameters, and that the node's IAM role may attach and detach it
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING
 
-from _evernat_core.api import ApiError
-from evernat.aws import ec2
+from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
+from evernat.aws import denials, ec2
 from evernat.kernel import netconfig
 from evernat.pacemaker import ocf
 from evernat.pacemaker.ocf import Call, Failure
@@ -36,12 +37,32 @@ def validate(call: Call, deps: Dependencies | None = None) -> int:
         ec2.check_permitted(
             lambda: deps.client.may_attach(interface_id, instance_id, call.settings.device_index, call.deadline.left())
         )
-        attachment = interface.held
-        if attachment is not None:
-            ec2.check_permitted(lambda: deps.client.may_detach(attachment.attachment_id, call.deadline.left()))
+        _check_detach(call, deps, _attachment_id(interface))
     except (ApiError, netconfig.HostError) as error:
         raise Failure(str(error)) from error
     return ocf.OCF_SUCCESS
+
+
+def _check_detach(call: Call, deps: Dependencies, attachment_id: str) -> None:
+    """Dry-run the detachment, and again if the ENI has moved. Raise ApiError if EC2 would reject it."""
+
+    def read() -> str:
+        return _attachment_id(deps.client.describe(call.settings.interface_id, call.deadline.left()))
+
+    while attachment_id:
+        try:
+            return ec2.check_permitted(partial(deps.client.may_detach, attachment_id, call.deadline.left()))
+        except ApiError as error:
+            if error.code != UNAUTHORIZED_CODE:
+                raise
+            denied_id, attachment_id = attachment_id, denials.current_id(read, attachment_id, call.deadline.left())
+            if attachment_id == denied_id:
+                raise
+    return None
+
+
+def _attachment_id(interface: Interface) -> str:
+    return interface.held.attachment_id if interface.held else ""
 
 
 def _check_interface(interface: Interface, settings: Settings) -> None:

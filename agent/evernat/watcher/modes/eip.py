@@ -72,8 +72,9 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
         tables = routes.existing_tables(targets, tables)
     if association.location(settings.private_ip, settings.ip_elsewhere) == FOREIGN:
         raise ApiError("NotOurs", f"{association}: {OUTSIDE_CLUSTER_MESSAGE}")
-    calls = dry_run.calls(association, str(settings.interface_id), settings.private_ip, tables)
-    refused = dry_run.refused(pool, calls, end - time.monotonic())
+    refused = dry_run.takeover_refusals(
+        elastic_ip, association, str(settings.interface_id), settings.private_ip, tables, end - time.monotonic()
+    )
     fatal = [error.code for name, error in refused.items() if not name.startswith(dry_run.TAG_ACTION)]
     if fatal:
         raise ApiError(UNAUTHORIZED_CODE if UNAUTHORIZED_CODE in fatal else "Refused", dry_run.format_refusals(refused))

@@ -11,7 +11,7 @@ from unittest.mock import Mock
 import pytest
 
 from _evernat_core.api import ApiError
-from evernat.aws import session
+from evernat.aws import denials, session
 from evernat.kernel import netconfig
 from evernat.kernel.netlink import Address
 from evernat.pacemaker import ocf
@@ -108,6 +108,15 @@ def test_validate_all_names_what_a_takeover_would_meet(monkeypatch: pytest.Monke
     )
     with pytest.raises(ocf.Failure, match="the kernel does not tell"):
         validate.validate(call, tools)
+
+
+def test_validate_all_passes_just_after_a_move(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:
+    ec2 = StaleEc2(VirtualClock(), 5.0)
+    monkeypatch.setattr(denials, "time", ec2.time)
+    monkeypatch.setattr(netconfig, "missing_for_start", lambda config: [])
+    ec2.time.sleep(60)
+    ec2.lead_to(OWN_ENI, OWN_IP)
+    assert validate.validate(call, SimpleNamespace(elastic_ip=Client(ec2, EIP))) == ocf.OCF_SUCCESS
 
 
 def test_a_start_asks_the_other_host_and_ec2_while_it_is_loaded(monkeypatch: pytest.MonkeyPatch, call: Any) -> None:

@@ -14,7 +14,7 @@ import pytest
 
 from _evernat_core.api import ApiError
 from _evernat_core.eni_plan import Attachment, Interface
-from evernat.aws import imds, session
+from evernat.aws import denials, imds, session
 from evernat.kernel import conntrack_stats, data_path, netconfig
 from evernat.pacemaker import ocf
 from evernat.pacemaker.commands import is_alone
@@ -1134,12 +1134,29 @@ def test_validate_all_level_10_asks_for_the_rights(
     ],
 )
 def test_validate_all_level_10_reports_the_problem(
-    bench: Callable[..., Bench], prepare: Callable[[Bench], None], reason: str
+    bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch, prepare: Callable[[Bench], None], reason: str
 ) -> None:
+    monkeypatch.setattr(denials, "time", VirtualClock())
     made = bench(PEER)
     prepare(made)
     with pytest.raises(ocf.Failure, match=reason):
         validate.validate(made.call("validate-all"), made.tools)
+
+
+def test_validate_all_tries_the_new_attachment_if_a_move_has_ended_the_old_one(
+    bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    made, tried = bench(PEER), []
+
+    def may_detach(attachment_id: str, timeout: float) -> None:
+        tried.append(attachment_id)
+        made.ec2._hold(ME)
+        if attachment_id != f"eni-attach-{ME}":
+            raise ApiError("UnauthorizedOperation")
+
+    monkeypatch.setattr(made.ec2, "may_detach", may_detach)
+    assert validate.validate(made.call("validate-all"), made.tools) == ocf.OCF_SUCCESS
+    assert tried == [f"eni-attach-{PEER}", f"eni-attach-{ME}"]
 
 
 def test_validate_all_refuses_an_interface_that_would_go_with_its_instance(bench: Callable[..., Bench]) -> None:
