@@ -68,7 +68,7 @@ def observe(fabric: Fabric, clients: Sequence[str], step: Callable[[], object]) 
                 for name, own in flows.items()
                 for flow in own
             ]
-            timeouts = dict.fromkeys(every, RECOVERY_SECONDS)
+            timeouts: dict[_Flow, float] = dict.fromkeys(every, RECOVERY_SECONDS)
             silent = _wait_for_replies(timeouts)
             assert not silent, f"no NAT before the step: {[flow.name for flow in silent]}"
             for flow in every:
