@@ -10,21 +10,41 @@ before a stale read. A denial therefore counts only if later reads keep returnin
 from __future__ import annotations
 
 import time
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
+
+from evernat.aws.responses import STALE_SECONDS
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-MAX_WAIT_SECONDS = 12.0  # for a move to appear in reads
+Result = TypeVar("Result")
+
 PAUSE_SECONDS = 1.0
 
 
-def current_id(read: Callable[[], str], denied_id: str, timeout: float) -> str:
-    """Poll `read` for the successor of `denied_id`, and return the last result. Raise ApiError like `read`.
+def repeat_if_moved(
+    dry_run: Callable[[str], Result],
+    is_denial: Callable[[Result], bool],
+    first_id: str,
+    read_id: Callable[[], str],
+    timeout: float,
+) -> Result:
+    """Return the result of `dry_run` for `first_id`, or for its successor if a move explains a denial.
 
-    `read` returns "" if there is no association or attachment. Half of `timeout` is left for another dry run.
+    An ID is "" if there is no association or attachment. Errors of `dry_run` and `read_id` are passed on.
     """
-    end = time.monotonic() + min(MAX_WAIT_SECONDS, timeout / 2)
-    while (seen := read()) in ("", denied_id) and time.monotonic() + PAUSE_SECONDS < end:
+    end, tried_id = time.monotonic() + timeout, first_id
+    while is_denial(result := dry_run(tried_id)):
+        current_id = _wait_for_successor(read_id, tried_id, end - time.monotonic())
+        if current_id == tried_id:
+            break
+        tried_id = current_id
+    return result
+
+
+def _wait_for_successor(read_id: Callable[[], str], denied_id: str, timeout: float) -> str:
+    """Poll for a new ID, and return the last one read. Half of `timeout` is left for another dry run."""
+    end = time.monotonic() + min(STALE_SECONDS, timeout / 2)
+    while (seen := read_id()) in ("", denied_id) and time.monotonic() + PAUSE_SECONDS < end:
         time.sleep(PAUSE_SECONDS)
     return seen

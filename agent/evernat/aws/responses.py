@@ -12,6 +12,8 @@ from evernat.aws.http_client import Response, seconds_since_epoch
 from evernat.util import parsers
 from evernat.util.log import one_line
 
+STALE_SECONDS = 12.0  # how long a write may take to appear in responses
+
 
 def parse(response: Response) -> ElementTree.Element:
     """Return the root element of a successful response. Raise ApiError for any other."""

@@ -38,7 +38,6 @@ CALL_SECONDS = 30.0  # timeout of one call. It can be long, because a lost reque
 RETRY_SECONDS = 6.0  # how long a call is retried after transient errors
 WITHDRAWAL_SECONDS = 12.0  # timeout for withdrawing a claim, which has expired by then
 ROUTE_SECONDS = 5.0  # a route is written only this soon after EC2 has confirmed the association
-STALE_SECONDS = 12.0  # how long a mark may take to appear in reads
 # The clock error that is tolerated in a claim's expiry time. EC2's own time is unknown until its first response.
 MAX_SKEW_SECONDS = 2.0
 MILLISECOND = 0.001
@@ -97,7 +96,7 @@ class Client:
             if age is not None and age < MILLISECOND:  # our mark, or a newer one by another local process
                 return seen
             pause = max(MIN_PAUSE_SECONDS, lag * PAUSE_FRACTION)
-            if lag >= STALE_SECONDS or time.monotonic() + pause >= end:
+            if lag >= responses.STALE_SECONDS or time.monotonic() + pause >= end:
                 raise ApiError("Timeout", f"for {lag:.0f} s, EC2 returned only stale data")
             if age is None and seen.mark and seen.mark not in peer_marks:  # the peer may have overwritten ours
                 peer_marks.add(seen.mark)

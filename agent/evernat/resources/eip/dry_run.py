@@ -40,18 +40,22 @@ def takeover_refusals(
     """Dry-run a takeover's `calls`, and return the errors like `refused`. Start again if the Elastic IP has moved."""
     end = time.monotonic() + timeout
 
-    def read() -> str:
-        return client.describe(end - time.monotonic()).association_id
+    def dry_run(association_id: str) -> dict[str, ApiError]:
+        wanted = calls(Association(seen.allocation_id, association_id), interface_id, private_ip, tables)
+        return refused(client.ec2, wanted, end - time.monotonic())
 
-    while True:
-        errors = refused(client.ec2, calls(seen, interface_id, private_ip, tables), end - time.monotonic())
-        fatal = {name: error.code for name, error in errors.items() if not name.startswith(TAG_ACTION)}
-        if fatal != {"DisassociateAddress": UNAUTHORIZED_CODE}:
-            return errors
-        current = denials.current_id(read, seen.association_id, end - time.monotonic())
-        if current == seen.association_id:
-            return errors
-        seen = Association(seen.allocation_id, current)
+    return denials.repeat_if_moved(
+        dry_run,
+        lambda errors: fatal_codes(errors) == {"DisassociateAddress": UNAUTHORIZED_CODE},
+        seen.association_id,
+        lambda: client.describe(end - time.monotonic()).association_id,
+        timeout,
+    )
+
+
+def fatal_codes(errors: Mapping[str, ApiError]) -> dict[str, str]:
+    """Return the error codes of the rejected calls that a failover needs, by the name of the call."""
+    return {name: error.code for name, error in errors.items() if not name.startswith(TAG_ACTION)}
 
 
 def calls(seen: Association, interface_id: str, private_ip: str, tables: Sequence[str]) -> list[Mapping[str, str]]:

@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, Callable, TypeVar
 
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError, retry_api_call
 from _evernat_core.eni_move import MoveError
+from evernat.aws.responses import STALE_SECONDS
 from evernat.kernel import netconfig
 from evernat.pacemaker import membership
 from evernat.pacemaker.names import HOLDER
@@ -32,7 +33,7 @@ from evernat.resources.eip.association import (
     REREAD,
     next_step,
 )
-from evernat.resources.eip.client import CALL_SECONDS, STALE_SECONDS, retry_delay
+from evernat.resources.eip.client import CALL_SECONDS, retry_delay
 from evernat.resources.eip.renewals import PEEK_SECONDS, Renewals
 from evernat.resources.eip.route_mover import RouteMover
 from evernat.resources.mover import Mover, retry_refused

@@ -8,7 +8,6 @@ the resource's parameters, and that the node's IAM role may attach and detach it
 
 from __future__ import annotations
 
-from functools import partial
 from typing import TYPE_CHECKING
 
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
@@ -46,19 +45,23 @@ def validate(call: Call, deps: Dependencies | None = None) -> int:
 def _check_detach(call: Call, deps: Dependencies, attachment_id: str) -> None:
     """Dry-run the detachment, and again if the ENI has moved. Raise ApiError if EC2 would reject it."""
 
-    def read() -> str:
-        return _attachment_id(deps.client.describe(call.settings.interface_id, call.deadline.left()))
-
-    while attachment_id:
+    def dry_run(tried_id: str) -> ApiError | None:
         try:
-            return ec2.check_permitted(partial(deps.client.may_detach, attachment_id, call.deadline.left()))
+            if tried_id:
+                ec2.check_permitted(lambda: deps.client.may_detach(tried_id, call.deadline.left()))
         except ApiError as error:
-            if error.code != UNAUTHORIZED_CODE:
-                raise
-            denied_id, attachment_id = attachment_id, denials.current_id(read, attachment_id, call.deadline.left())
-            if attachment_id == denied_id:
-                raise
-    return None
+            return error
+        return None
+
+    refusal = denials.repeat_if_moved(
+        dry_run,
+        lambda error: error is not None and error.code == UNAUTHORIZED_CODE,
+        attachment_id,
+        lambda: _attachment_id(deps.client.describe(call.settings.interface_id, call.deadline.left())),
+        call.deadline.left(),
+    )
+    if refusal:
+        raise refusal
 
 
 def _attachment_id(interface: Interface) -> str:

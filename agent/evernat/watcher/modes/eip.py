@@ -75,7 +75,7 @@ def dry_run_takeover(settings: Settings, client: Ec2, instance_id: str, timeout:
     refused = dry_run.takeover_refusals(
         elastic_ip, association, str(settings.interface_id), settings.private_ip, tables, end - time.monotonic()
     )
-    fatal = [error.code for name, error in refused.items() if not name.startswith(dry_run.TAG_ACTION)]
+    fatal = dry_run.fatal_codes(refused).values()
     if fatal:
         raise ApiError(UNAUTHORIZED_CODE if UNAUTHORIZED_CODE in fatal else "Refused", dry_run.format_refusals(refused))
     problems = [f"{dry_run.TAGS_DENIED_WARNING}: {dry_run.format_refusals(refused)}"] if refused else []
