@@ -390,6 +390,8 @@ releases:
       - During a failover or failback, ``verify``, ``site`` and the standby's periodic
         check could wrongly report that a node's role is denied ``DisassociateAddress``
         or ``DetachNetworkInterface``.
+      - In a multi-AZ cluster, a node's drift checks take turns instead of calling
+        EC2 at the same time.
       deprecated_features:
       - The modules ``nat_host`` and ``nat_addresses``, and the filters ``address_problem``,
         ``cidr_problem``, ``cidrs_behind``, ``client_subnet_problem``, ``default_route_problem``
