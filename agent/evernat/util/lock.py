@@ -3,7 +3,6 @@
 """A file lock that allows only one start, stop or repair of a floating ENI or Elastic IP at a time on a node.
 
 The resource agents take the lock. The node's monitoring daemon reads it to find out whether an action is in progress.
-The drift check uses a lock of its own, with a fixed name in place of the ID.
 """
 
 from __future__ import annotations

@@ -85,6 +85,7 @@ def keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> No
         monkeypatch.setattr(f"evernat.state.nat64.{name}", f"{tmp_path}/nat64-{name}")
     monkeypatch.setattr(change_marker, "MARKER_FILE", str(tmp_path / "changing"))
     monkeypatch.setattr(lock, "LOCK_FILE", str(tmp_path / "{}.lock"))
+    monkeypatch.setattr("evernat.watcher.checks.drift.LOCK_FILE", str(tmp_path / "drift-check.lock"))
     for name in ("START_TIME_FILE", "REPLICA_COMPLETE_FILE", "LOADER_LOCK", "COMMIT_LOCK"):
         monkeypatch.setattr(markers, name, getattr(markers, name).replace("/run", str(tmp_path)))
     for name in ("SYSCTL", "SUSPENDED_FILE", "LOCK_FILE"):

@@ -14,10 +14,9 @@ import random
 import time
 
 from _evernat_core import drift
+from evernat.replication import markers
 from evernat.state import findings, nat64, subnets
 from evernat.util.background import Background
-from evernat.util.deadline import Deadline
-from evernat.util.lock import Lock
 from evernat.watcher.checks.drift_scan import Outcome
 
 TYPE_CHECKING = False
@@ -40,7 +39,7 @@ PERMISSIONS_KIND = "rights"  # category of findings about permissions that an ea
 MIN_DELAY_SECONDS = 10.0  # minimum time between scans, unless `check_interval` is shorter
 ON_DEMAND_SECONDS = 30.0  # minimum time from the previous scan to one that run_now() requests
 # A node runs one watcher for each egress IP. Their scans take turns, so that the EC2 calls do not come in a burst.
-TURN_LOCK = "drift-check"
+LOCK_FILE = "/run/evernat-drift-check.lock"
 MAX_TURN_WAIT_SECONDS = 5.0  # a scan then starts anyway, because the other one may be waiting for a timeout
 
 
@@ -151,7 +150,7 @@ class DriftCheck:
 
     def _run(self, scan: Callable[[], Outcome]) -> Outcome:
         try:
-            with Lock(TURN_LOCK, Deadline(MAX_TURN_WAIT_SECONDS)):
+            with markers.exclusive(LOCK_FILE, MAX_TURN_WAIT_SECONDS):
                 return scan()
         except Exception as error:  # an internal error is not drift
             return Outcome(None, f"{type(error).__name__}: {error}")
