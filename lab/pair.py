@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from lab import journal
+from lab.account import make_subnet
 from lab.cluster import ClusterState, Stays, crm_mon, node_name, state_of, told_by, wait_for
 from lab.lab import Lab, LabError
 from lab.operator import BUNDLE, ROOT, PlaybookRun, install_collection
@@ -42,6 +43,16 @@ class Pair:
         """Add to what a user would write for this pair; for the playbooks after this."""
         file = self.lab.pair_file
         file.write_text(json.dumps({**json.loads(file.read_text()), **variables}, indent=2))
+
+    def place_standby_elsewhere(self) -> None:
+        """Create a public subnet in an AZ without clients, and set the variables that put the second node there."""
+        ec2, zone = self.lab.ec2, f"{self.lab.aws.settings.region}b"
+        subnet_id, table_id = make_subnet(ec2, self.lab.account.vpc_id, "10.0.41.0/24", zone)
+        [gateway] = ec2.describe_internet_gateways()["InternetGateways"]
+        ec2.create_route(
+            RouteTableId=table_id, DestinationCidrBlock="0.0.0.0/0", GatewayId=gateway["InternetGatewayId"]
+        )
+        self.set_variables({"provision_hosts": [{"name": "a"}, {"name": "b", "subnet_id": subnet_id}]})
 
     def playbook(
         self, name: str, *arguments: str, check: bool = True, on_line: Callable[[str], None] = lambda line: None

@@ -29,6 +29,7 @@ from lab.benchmark.contenders.keepalived import Keepalived, KeepalivedRoute
 from lab.benchmark.contenders.keepalived_conntrackd import KeepalivedConntrackd
 from lab.benchmark.contenders.ours import Ours
 from lab.benchmark.contenders.released import FirstRelease, LastRelease
+from lab.benchmark.contenders.standby_elsewhere import StandbyElsewhere
 from lab.benchmark.contenders.zones import Zones
 from lab.benchmark.results import delays_of, names_of, save
 from lab.benchmark.runs import FAULTS, POWER_CUT, SWITCHOVER, Run
@@ -51,8 +52,9 @@ CONTENDERS: dict[str, type[Contender]] = {
     "keepalived-route": KeepalivedRoute,
     RIVAL: KeepalivedConntrackd,
     ELASTIC_IP: ElasticIp,
+    "standby-elsewhere": StandbyElsewhere,
 }
-ON_DEMAND = (RELEASED, "last-release", "zones", "keepalived-route", RIVAL, ELASTIC_IP)
+ON_DEMAND = (RELEASED, "last-release", "zones", "keepalived-route", RIVAL, ELASTIC_IP, "standby-elsewhere")
 USUAL = tuple(name for name in CONTENDERS if name not in ON_DEMAND)
 PEERS = [name for name in USUAL if name not in (OURS, FLOOR)]
 QUICK_CONTENDERS = (OURS, KEEPALIVED)

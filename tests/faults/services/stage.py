@@ -11,7 +11,6 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
-from lab.account import make_subnet
 from lab.cluster import crm_mon, parse, wait_for
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import Pair
@@ -182,19 +181,9 @@ def build(
         if zones == 1:
             pair.set_variables({"provision_failover": ELASTIC_IP})
         if standby_elsewhere:
-            pair.set_variables({"provision_hosts": [{"name": "a"}, {"name": "b", "subnet_id": _subnet_elsewhere(lab)}]})
+            pair.place_standby_elsewhere()
         pair.playbook("site", *variables(extra_vars))
         yield ServicesStage(pair, extra_vars)
-
-
-def _subnet_elsewhere(lab: Lab) -> str:
-    """Create a public subnet in an AZ without clients, and return its ID."""
-    subnet_id, table_id = make_subnet(lab.ec2, lab.account.vpc_id, "10.0.41.0/24", f"{lab.aws.settings.region}b")
-    [gateway] = lab.ec2.describe_internet_gateways()["InternetGateways"]
-    lab.ec2.create_route(
-        RouteTableId=table_id, DestinationCidrBlock="0.0.0.0/0", GatewayId=gateway["InternetGatewayId"]
-    )
-    return subnet_id
 
 
 def variables(extra_vars: Sequence[str]) -> tuple[str, ...]:
