@@ -75,12 +75,13 @@ def test_the_readme_stays_short() -> None:
 
 def test_the_readme_and_the_timeline_repeat_the_measured_times() -> None:
     def rows(page: Path) -> list[list[str]]:
-        found = re.findall(r"^\| ((?:Single|Multi)-AZ, .*) \|$", page.read_text(), re.M)
+        found = re.findall(r"^\| ((?:(?:Single|Multi)-AZ, |Standby in another AZ).*) \|$", page.read_text(), re.M)
         return [row.split(" | ") for row in found]
 
-    measurements = rows(manual.DOCS / "development/measurements.md")[:3]
+    measurements = rows(manual.DOCS / "development/measurements.md")[:4]
     medians = {name: re.findall(r"\*\*(.*?)\*\*", " ".join(cells)) for name, *cells in measurements}
     assert {name: cells[-2:] for name, *cells in rows(ROOT / "README.md")} == medians
+    del medians["Standby in another AZ"]  # has the same timeline as single-AZ
     totals = re.findall(r'"bold".*>([\d.]+ s)<', (manual.DOCS / "images/failover-timeline.svg").read_text())
     assert sorted(totals) == sorted(failover for failover, _switchover in medians.values())
 
