@@ -15,9 +15,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes i
     internet_route_problem,
     table_of,
     target,
+    uncovered,
 )
-
-Network = ipaddress.IPv4Network
 
 PAIR_TAG = "evernat:pair"  # the tag on a NAT cluster's AWS resources; its value is the cluster name
 # EC2 reserves the first four addresses of a subnet (network, router, DNS, future use) and the last one.
@@ -105,20 +104,6 @@ def client_subnet_problem(
         return f"{start} is in none of {named}: its machines would have no internet."
     parts = ", ".join(map(str, missing))
     return f"{start} {named} leaves out {parts}: the machines there would have no internet."
-
-
-def uncovered(network: Network, cidrs: Iterable[Network]) -> list[Network]:
-    """Return the parts of a network that none of the CIDRs cover."""
-    missing = [network]
-    for cidr in cidrs:
-        missing = [part for each in missing for part in _without(each, cidr)]
-    return sorted(missing)
-
-
-def _without(network: Network, cidr: Network) -> Iterable[Network]:
-    if network.subnet_of(cidr):
-        return []
-    return network.address_exclude(cidr) if cidr.subnet_of(network) else [network]
 
 
 def default_route_problem(

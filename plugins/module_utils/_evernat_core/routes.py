@@ -142,3 +142,17 @@ def _candidate_routes(client: Cidr, routes: Iterable[AwsObject]) -> list[AwsObje
 
 def _leads_back(route: AwsObject) -> bool:
     return field(route, "State") != "blackhole" and not target(route).startswith(("igw-", "eigw-", "nat-", "pcx-"))
+
+
+def uncovered(network: Cidr, cidrs: Iterable[Cidr]) -> list[Cidr]:
+    """Return the parts of a network that none of the CIDRs cover."""
+    missing = [network]
+    for cidr in cidrs:
+        missing = [part for each in missing for part in _without(each, cidr)]
+    return sorted(missing)
+
+
+def _without(network: Cidr, cidr: Cidr) -> Iterable[Cidr]:
+    if network.subnet_of(cidr):
+        return []
+    return network.address_exclude(cidr) if cidr.subnet_of(network) else [network]

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from ipaddress import IPv4Network
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import uncovered
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import uncovered
 
 
 def without(cidrs: Iterable[str], excluded: Sequence[str]) -> list[str]:
