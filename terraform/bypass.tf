@@ -3,6 +3,7 @@
 #
 # Keeps a bypass in place. The playbook `bypass`, or the runbook's commands, point the client routes to NAT gateways and tag
 # the ENIs. An `apply` then leaves these routes with their gateways, until var.end_bypass names the tag's value.
+# The tags evernat:bypass-routes-N record the moved routes, for the playbooks only.
 
 locals {
   bypass_ids  = [for eni in aws_network_interface.nat : eni.tags["evernat:bypass"] if contains(keys(eni.tags), "evernat:bypass")]

@@ -49,6 +49,20 @@ resource "aws_network_interface" "nat" {
   depends_on = [aws_eip.nat, aws_network_interface.host]
 
   lifecycle {
-    ignore_changes = [attachment, tags["evernat:bypass"]] # the instances attach it; see bypass.tf for the tag
+    # The instances attach it. The playbook `bypass` sets the tags: see bypass.tf.
+    ignore_changes = [
+      attachment,
+      tags["evernat:bypass"],
+      tags["evernat:bypass-routes-1"],
+      tags["evernat:bypass-routes-2"],
+      tags["evernat:bypass-routes-3"],
+      tags["evernat:bypass-routes-4"],
+      tags["evernat:bypass-routes-5"],
+      tags["evernat:bypass-routes-6"],
+      tags["evernat:bypass-routes-7"],
+      tags["evernat:bypass-routes-8"],
+      tags["evernat:bypass-routes-9"],
+      tags["evernat:bypass-routes-10"],
+    ]
   }
 }

@@ -16,7 +16,6 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
 from ansible_collections.evernat.aws.plugins.action.role_settings import failure
-from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
 from ansible_collections.evernat.aws.plugins.module_utils._aws.discovery import discover
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused, execute
 from ansible_collections.evernat.aws.plugins.plugin_utils import _bypass_request, _bypass_summary
@@ -25,8 +24,10 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import te
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as variable_checks
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.bypass import Bypass
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.outage import REPEAT, Outage
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import discovery_filters
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import bypass
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import bypass, locate
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.to_gateways import ToGateways
 
 ARGUMENT_SPEC = {
@@ -45,19 +46,21 @@ class ActionModule(RoleSettings, AwsAction):
         variables, options = task_vars or {}, self.options(ARGUMENT_SPEC)
         try:
             found, given = self._read_cluster(variables)
+            self.report(found.cluster.name, f"this is the {found.cluster}")
             is_allowed = options["unfiltered"] or given.get("bypass_unfiltered")
             needs_consent = (found.is_filtered or given["is_enforcing"]) and not is_allowed
-            question = QUESTION.format(found.request.name) if needs_consent and found.routes_to_move else ""
+            leaves_filter = found.clients.routes != found.clients.bypassed_routes
+            question = QUESTION.format(found.cluster.name) if needs_consent and leaves_filter else ""
             if options["operation"] == "finish_bypass":
                 outcome = self._finish(found)
             elif question and not self._task.check_mode:
                 outcome = {"steps": [], "question": question}
             else:
-                outcome = self._bypass(found) if options["operation"] == "bypass" else self._leave(variables)
+                outcome = self._bypass(found) if options["operation"] == "bypass" else self._leave(found, variables)
                 outcome["summary"] += [f"The run would ask: {question}."] if question else []
         except Refused as refused:
             return {**result, **failure([str(refused)])}
-        return {**result, **outcome, "changed": bool(outcome["steps"])}
+        return {**result, **outcome, "cluster": str(found.cluster), "changed": bool(outcome["steps"])}
 
     def _read_cluster(self, variables: Mapping[str, Any]) -> tuple[Bypass, dict[str, Any]]:
         """Return the cluster's state in AWS, and the converted variables."""
@@ -69,56 +72,61 @@ class ActionModule(RoleSettings, AwsAction):
         given, problems = self.convert(
             scope, (*_bypass_request.PROVISION_VARIABLES, *described), _bypass_request.OPTIONS
         )
-        request = _bypass_request.build(given)
+        request = _bypass_request.build(given, self.cluster_place(scope))
         _refuse([*problems, *_bypass_request.problems(request, given, variables)])
         given["is_enforcing"] = (
             isinstance(egress := given.get("router_egress"), Mapping) and egress.get("mode") == "enforce"
         )
-        region = variable_checks.normalize(
-            {"region": given.get("provision_region") or given.get("cluster_region") or ""}
-        )
-
-        def read(apis: Mapping[str, Any]) -> Bypass:
-            ec2: Ec2 = apis["ec2"]
-            found: Bypass = execute(bypass.read(request, ec2.region()), apis)[1]
-            return found
-
-        return self.request(region["region"], read), given
+        typed_region = given.get("provision_region") or given.get("cluster_region") or ""
+        region = variable_checks.normalize({"region": typed_region})["region"]
+        cluster: Identity = self.read(region, lambda actual: locate.any_cluster(request.cluster, actual))
+        return self.read(region, lambda _actual: bypass.read(request, cluster)), given
 
     def _bypass(self, found: Bypass) -> dict[str, Any]:
-        request = found.request
-        if not found.vpc_id:
+        cluster = found.cluster
+        if not cluster.vpc_id:
             raise Refused(
-                f"There is no cluster {request.name} in {found.region}. If its ENIs were deleted, list the clients'"
-                " route tables in bypass_route_table_ids."
+                f"There is no cluster {cluster.name} in {cluster.account_and_region}. If its ENIs were deleted, list"
+                " the clients' route tables in bypass_route_table_ids."
             )
-        _refuse(found.problems())
+        if problems := found.problems():
+            raise Refused(Outage(found.clients.cut_off_routes).announce("\n".join(problems), f"{REPEAT}."))
         start = bypass.Start(found, _new_id())
         try:
-            steps = self.run_steps(request.name, start.steps())
+            steps = self.run_steps(cluster.name, start.steps())
         except Refused as refused:
-            raise Refused(f"{str(refused).rstrip('.')}. {_bypass_summary.of_failure(start)}") from refused
+            raise Refused(_bypass_summary.of_failure(start, str(refused))) from refused
         summary = [*_bypass_summary.of_bypass(start, self._task.check_mode)]
-        return {"steps": steps, "summary": summary, "warnings": start.warnings}
+        return {"steps": steps, "summary": summary, "warnings": [*start.warnings, *_bypass_summary.doubts(found)]}
 
     def _finish(self, found: Bypass) -> dict[str, Any]:
-        _refuse(_bypass_summary.finish_problems(found))
-        steps = self.run_steps(found.request.name, bypass.finish(found))
+        if problems := [*_bypass_summary.finish_problems(found)]:
+            outage = Outage(found.clients.cut_off_routes)
+            raise Refused(outage.announce("\n".join(problems), _bypass_summary.run_bypass(found, outage)))
+        steps = self.run_steps(found.cluster.name, bypass.finish(found))
         return {"steps": steps, "summary": [*_bypass_summary.of_finish(found)]}
 
-    def _leave(self, variables: Mapping[str, Any]) -> dict[str, Any]:
+    def _leave(self, found: Bypass, variables: Mapping[str, Any]) -> dict[str, Any]:
+        outage = Outage(found.clients.cut_off_routes)
+        try:
+            plan, warnings = self._plan_exit(variables)
+            outage = plan.rerouting.outage
+            steps = self.run_steps(found.cluster.name, plan.steps())
+        except Refused as refused:
+            raise Refused(outage.announce(str(refused), outage.repeat_or_bypass(found.cluster))) from refused
+        summary = [*_bypass_summary.of_exit(plan, self._task.check_mode)]
+        return {"steps": steps, "summary": summary, "warnings": [*warnings, *_bypass_summary.doubts(found)]}
+
+    def _plan_exit(self, variables: Mapping[str, Any]) -> tuple[ToGateways, list[str]]:
+        """Return the move to NAT gateways once it has passed all checks, and the warnings about the variables."""
         wanted, problems, warnings = self.pair_settings(variables)
         _refuse(problems or variable_checks.contradictions(wanted))
+        self.read(wanted["region"], lambda region: locate.site_cluster(wanted, region))
         found = self.request(wanted["region"], lambda apis: discover(wanted["name"], discovery_filters(wanted), apis))
         plan = ToGateways(build_pair(wanted, found), _new_id())
         _refuse(terraform.conflicts(plan.pair) or plan.problems())
         execute(plan.dry_run(), self._apis)
-        steps = self.run_steps(wanted["name"], plan.steps())
-        return {
-            "steps": steps,
-            "summary": [*_bypass_summary.of_exit(plan, self._task.check_mode)],
-            "warnings": warnings,
-        }
+        return plan, warnings
 
 
 def _refuse(problems: Iterable[str]) -> None:

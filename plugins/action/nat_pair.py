@@ -33,8 +33,11 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import eg
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as variable_checks
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.cutover import Cutover
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.outage import REPEAT, Outage
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, discovery_filters
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.shared_eni import SharedEniPair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import locate
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.cutover import dry_run_gateway_deletion
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.factory import build_plan
@@ -97,6 +100,9 @@ class Outcome:
 
 
 class ActionModule(RoleSettings, AwsAction):
+    _cluster: Identity | None = None
+    _outage = Outage()
+
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = ActionBase.run(self, tmp, task_vars)
         variables = task_vars or {}
@@ -114,9 +120,14 @@ class ActionModule(RoleSettings, AwsAction):
             else:
                 self._provision(wanted, options, variables, outcome)
         except Refused as refused:
-            return {**result, "warnings": outcome.warnings, **failure([str(refused)])}
+            return {**result, "warnings": outcome.warnings, **failure([self._explain_outage(str(refused))])}
         outcome.hosts = SshAccess(self._task, self._templar, variables, wanted).entries(outcome.hosts)
         return {**result, **vars(outcome), "changed": bool(outcome.steps)}
+
+    def _explain_outage(self, error: str) -> str:
+        if not self._cluster or self._outage.is_behind_other_instance:
+            return self._outage.announce(error, f"{REPEAT}.")
+        return self._outage.announce(error, self._outage.repeat_or_bypass(self._cluster))
 
     def _validate(self, validated: Validated, options: Options, variables: Mapping[str, Any]) -> None:
         """Raise Refused if the variables are invalid. Also list the problems that AWS reveals in the valid ones."""
@@ -180,6 +191,7 @@ class ActionModule(RoleSettings, AwsAction):
     ) -> None:
         """Run the preflight checks, and create or update the resources."""
         account, ssh = self._account(wanted, options, variables)
+        self.report(wanted["name"], f"this is the {self._cluster}")
         user_data = self._templar.template(variables.get("provision_user_data", ""))
         pair, plan = account.pair, build_plan(account, user_data)
         errors, warnings = self._preflight(account, ssh)
@@ -236,6 +248,8 @@ class ActionModule(RoleSettings, AwsAction):
 
     def _discover(self, wanted: Mapping[str, Any], attempts: int, executed: PairPlan | None = None) -> Pair:
         """Read the cluster and its VPC from AWS. Retry until the results of the `executed` plan are visible."""
+        if not self._cluster:
+            self._cluster = self.read(wanted["region"], lambda region: locate.site_cluster(wanted, region))
         for left in reversed(range(attempts)):
             found = self.request(
                 wanted["region"], lambda apis: discover(wanted["name"], discovery_filters(wanted), apis)
@@ -246,6 +260,7 @@ class ActionModule(RoleSettings, AwsAction):
             if is_visible or not left:
                 break
             time.sleep(DISCOVERY_RETRY_SECONDS)
+        self._outage = Outage(pair.clients.cut_off_routes)
         return pair
 
     def _apply(self, plan: PairPlan, preview_plan: PairPlan) -> list[str]:
@@ -266,9 +281,11 @@ class ActionModule(RoleSettings, AwsAction):
         self, pair: Pair, active_nodes: Mapping[str, str], outcome: Outcome, started: Sequence[str] = ()
     ) -> None:
         """Set the client routes, or warn that only the VPC's owner can change them. Cutover describes `started`."""
-        plan = build_plan(Account(pair, ControlNode()))
-        plan.cutover = Cutover(pair, started)
-        outcome.steps += self.run_steps(pair.name, plan.routes(active_nodes), plan.routes(active_nodes))
+        plan, copy = (build_plan(Account(pair, ControlNode())) for _copy in range(2))
+        for each in (plan, copy):
+            each.cutover = Cutover(pair, started)
+        self._outage = plan.outage
+        outcome.steps += self.run_steps(pair.name, plan.routes(active_nodes), copy.routes(active_nodes))
         outcome.warnings += plan.warnings
         outcome.asked_route_table_ids = plan.tables_for_vpc_owner()
         if outcome.asked_route_table_ids:

@@ -11,6 +11,8 @@ from __future__ import annotations
 import functools
 from typing import Any
 
+from ansible.plugins.action import ActionBase
+from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
 from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import AwsAction
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import run
@@ -23,10 +25,13 @@ ARGUMENT_SPEC = {
 }
 
 
-class ActionModule(AwsAction):
+class ActionModule(RoleSettings, AwsAction):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        result: dict[str, Any] = super().run(tmp, task_vars)
+        result: dict[str, Any] = ActionBase.run(self, tmp, task_vars)
         options, check_mode = self.options(ARGUMENT_SPEC), self._task.check_mode
+        place = self.cluster_place(task_vars or {})
+        if place.get("name") == options["name"]:  # otherwise the variables are another cluster's
+            options["place"] = place
         report = functools.partial(self.report, options["name"])
         try:
             removal = self.request("", lambda apis: run(options, apis, check_mode, report), options["wait_timeout"])

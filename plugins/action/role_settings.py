@@ -19,6 +19,7 @@ from ansible.plugins.action import ActionBase
 from ansible_collections.evernat.aws.plugins.plugin_utils import _misnamed, _regions, _router_conntrack, _typos
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress import settings as egress_settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as variable_checks
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import PLACE_VARIABLES
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import (
     check_across_roles,
     check_cluster,
@@ -185,6 +186,11 @@ class ActionModule(ActionBase):
         """Return the settings that a cluster must not share with another, from its inventory host's variables."""
         options = {name: option for name, option in _options("provision").items() if name in EXCLUSIVE_VARIABLES}
         return variable_checks.normalize(_without_prefix(self._read(variables, options).settings))
+
+    def cluster_place(self, variables: Mapping[str, Any]) -> dict[str, Any]:
+        """Return the valid ones of the variables that say which cluster is meant, without their prefix."""
+        given, _problems = self.convert(variables, ("provision_name", *PLACE_VARIABLES), {})
+        return variable_checks.normalize(_without_prefix(given))
 
     def convert(
         self, variables: Mapping[str, Any], names: Collection[str], own: Mapping[str, Any]

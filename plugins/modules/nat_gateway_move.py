@@ -62,6 +62,12 @@ summary:
   returned: unless there is a RV(question)
   type: list
   elements: str
+cluster:
+  description: The cluster's name, VPC, Region and account.
+  returned: success
+  type: str
+  sample: cluster nat in vpc-0123456789abcdef0, eu-west-1 of account 123456789012
+  version_added: 0.7.0
 question:
   description: What to ask the user before O(unfiltered) is set. Nothing was changed.
   returned: if the clients would bypass an egress filter

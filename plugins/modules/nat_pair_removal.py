@@ -12,6 +12,8 @@ short_description: Remove the AWS resources of a NAT cluster
 description:
   - Removes the resources that the role C(evernat.aws.provision) created for a cluster, and those left by the role
     C(evernat.aws.trial). It finds both by their tags.
+  - If C(provision_name) is O(name), the role's variables for the VPC, subnets and route tables say which cluster is
+    meant. The module changes nothing if the cluster of this name is elsewhere, or if the name is ambiguous.
   - If anything would block the removal halfway, the module changes nothing and lists all blockers. Examples are a
     protected instance, an Elastic IP with a reverse DNS name, a missing IAM permission, and other resources that depend
     on the cluster's.
@@ -84,6 +86,12 @@ notes:
   type: list
   elements: str
   version_added: 0.4.0
+cluster:
+  description: The cluster's name, VPC, Region and account.
+  returned: if the cluster has resources, unless O(only_trial) is set
+  type: str
+  sample: cluster nat in vpc-0123456789abcdef0, eu-west-1 of account 123456789012
+  version_added: 0.7.0
 searched:
   description: The Region and the account.
   returned: if the cluster has no resources there

@@ -91,6 +91,10 @@ class AwsAction(ActionBase):
         except (Failure, Refused, EOFError) as error:  # EOFError: boto3 cannot prompt for an MFA code
             raise Refused(self.explain(error)) from error
 
+    def read(self, region: str, plan: Callable[[str], Plan]) -> Any:
+        """Return the result of a plan that only reads, also in check mode. `plan` gets the name of the Region."""
+        return self.request(region, lambda apis: execute(plan(apis["ec2"].region()), apis)[1])
+
     def report(self, cluster: str, text: str) -> None:
         self._display.display(f"{cluster}: {text}")
 

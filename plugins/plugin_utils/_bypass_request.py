@@ -12,6 +12,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.plugin_utils import _ids, _typos
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import identity
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.bypass import Request
 
 ID_LIST = {"type": "list", "elements": "str"}
@@ -21,8 +22,8 @@ OPTIONS: dict[str, Mapping[str, Any]] = {
     "bypass_unfiltered": {"type": "bool"},
     "evernat_owner": {"type": "str"},
 }
-# The variables of the role `provision`, and of a node in the inventory, that describe the cluster.
-PROVISION_VARIABLES = ("provision_name", "provision_region", "provision_route_table_ids", "provision_hosts")
+# The other variables that a bypass reads: of the role `provision`, and of a node in the inventory.
+PROVISION_VARIABLES = ("provision_region", "provision_tags")
 NODE_VARIABLES = ("cluster_name", "cluster_region", "cluster_eni_id", "cluster_nodes", "cluster_route_table_ids")
 NO_CLUSTER_MESSAGE = (
     "No cluster is defined. Pass its variables with -e @pair.yml, its inventory with -i, or only its name with"
@@ -30,33 +31,60 @@ NO_CLUSTER_MESSAGE = (
 )
 
 
-def build(given: Mapping[str, Any]) -> Request:
-    """Return the request from the converted variables. Those of a node count if `provision_name` is not set."""
+def build(given: Mapping[str, Any], place: Mapping[str, Any]) -> Request:
+    """Return the request from the converted variables. Those of a node count if `provision_name` is not set.
 
-    def ids(*names: str) -> list[str]:
-        return [_ids.normalize(str(each)) for name in names for each in given.get(name) or ()]
+    place: the provision role's variables that say where the cluster is, without their prefix.
+    """
 
-    is_site = bool(given.get("provision_name"))
-    nodes = given.get("provision_hosts" if is_site else "cluster_nodes") or ()
-    of_nodes = [_ids.normalize(table) for node in nodes for table in node.get("route_table_ids") or ()]
-    interfaces = [given.get("cluster_eni_id"), *(node.get("interface_id") for node in nodes)]
+    def ids(name: str) -> list[str]:
+        return [_ids.normalize(str(each)) for each in given.get(name) or ()]
+
+    named = [
+        identity.Reference("bypass_route_table_ids", identity.TABLES, each) for each in ids("bypass_route_table_ids")
+    ]
+    if place.get("name"):
+        cluster = _provisioned_cluster(place, given.get("evernat_owner"))
+    else:
+        cluster = _inventory_cluster(given)
     return Request(
-        name=given.get("provision_name") or given.get("cluster_name") or "",
-        owner=given.get("evernat_owner") or "",
-        is_of_site=is_site and bool(of_nodes or given.get("provision_route_table_ids")),
-        interface_ids=[] if is_site else [each for each in interfaces if each],
+        cluster=cluster._replace(references=[*cluster.references, *named]),
         table_ids=[
-            *ids(f"{'provision' if is_site else 'cluster'}_route_table_ids", "bypass_route_table_ids"),
-            *of_nodes,
+            each.resource_id for each in cluster.references if each.kind == identity.TABLES and each.resource_id
         ],
+        table_tags=place.get("route_table_tags") or {},
+        named_table_ids=ids("bypass_route_table_ids"),
         gateway_ids=ids("bypass_gateway_ids"),
         subnet_ids=ids("bypass_subnet_ids"),
+        tags=given.get("provision_tags") or {},
+    )
+
+
+def _provisioned_cluster(place: Mapping[str, Any], owner: str | None) -> identity.Selector:
+    """Variables beyond the name and the VPC are those of `site`, which rules out a Terraform cluster."""
+    references = identity.references(place)
+    is_of_site = any(each.variable != "provision_vpc_id" for each in references)
+    return identity.Selector(place["name"], references, owner or (identity.SITE if is_of_site else None))
+
+
+def _inventory_cluster(given: Mapping[str, Any]) -> identity.Selector:
+    nodes = given.get("cluster_nodes") or ()
+    tables = [
+        *(given.get("cluster_route_table_ids") or ()),
+        *(each for node in nodes for each in node.get("route_table_ids") or ()),
+    ]
+    interfaces = [given.get("cluster_eni_id"), *(node.get("interface_id") for node in nodes)]
+    return identity.Selector(
+        name=given.get("cluster_name") or "",
+        references=[identity.Reference("the inventory", identity.TABLES, _ids.normalize(str(each))) for each in tables],
+        owner=given.get("evernat_owner") or None,
+        interface_ids=[each for each in interfaces if each],
     )
 
 
 def problems(request: Request, given: Mapping[str, Any], all_names: Mapping[str, Any]) -> Iterator[str]:
     """Yield an error for each invalid variable. `all_names` has every variable of the play."""
-    if not request.name:
+    if not request.cluster.name:
         yield NO_CLUSTER_MESSAGE
     for name in all_names:
         if name not in OPTIONS and (meant := _typos.misspelled(name, OPTIONS)) and meant.startswith("bypass_"):

@@ -1,76 +1,177 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Tell the user the result of a move to NAT gateways, and what to do next. No I/O. PRIVATE to the collection."""
+"""Report the result of a move to NAT gateways, and what to do next. No I/O. PRIVATE to the collection."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._aws import ownership
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways, outage
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.bypass import Bypass
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.extra_routes import format_routes, format_tables
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.bypass import Start
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.reroute import Rerouting
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.to_gateways import ToGateways
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import replace_command
 
+AwsObject = Mapping[str, Any]
 FINISH = "ansible-playbook evernat.aws.finish_bypass, with the same options"
 
 
 def way_back(found: Bypass, bypass_id: str) -> str:
-    if any(map(ownership.owner_of, found.interfaces)):
+    if found.cluster.owner:
         return f'set end_bypass = "{bypass_id}" in the module, and run terraform apply'
-    if found.request.interface_ids:
+    if found.request.cluster.interface_ids:
         return "point the routes to its active ENI"
     return "run ansible-playbook evernat.aws.site -e @pair.yml -e provision_end_bypass=true"
 
 
+# --- the bypass
+
+
 def of_bypass(start: Start, is_preview: bool) -> Iterator[str]:
     found = start.found
-    used = {route.table_id: gateway for route, gateway in start.targets.items()}
-    if not used:  # a repeated run
-        used = {table: gateway for gateway in found.nat_gateways for table in found.users_of(gateway)}
-    for table, gateway in used.items():
-        address = " and ".join(gateways.public_ips(gateway)) or "a new Elastic IP"
-        through = gateway["NatGatewayId"] or "a new NAT gateway"
-        yield f"The clients of {table} {'would ' * is_preview}use {through}, with the public address {address}."
-    if start.targets:
+    used = _gateways(start.rerouting, found.clients.routes or found.clients.doubtful_routes, is_preview)
+    yield from _clients_and_gateways(used, is_preview)
+    if start.rerouting.targets:
         yield "Their open connections break. Add these addresses wherever your egress IP is on an allow list."
-    if not is_preview:
-        yield f"Once the cluster works again, {way_back(found, start.id)}."
-        yield f"Then run {FINISH}. It deletes the gateways that the bypass has created, which AWS bills until then."
+    if is_preview:
+        return
+    zones = sorted({found.zone_of(each) for each in used.values()} - {""})
+    if zones and (subnet_id := found.subnet_outside(zones)):
+        yield (
+            f"EC2 does not show an AZ's outage. If {' or '.join(zones)} has failed, repeat the command with"
+            f" {_other_subnet(found, subnet_id)}"
+        )
+    yield f"Once the cluster works again, {way_back(found, start.id)}."
+    yield f"Then run {FINISH}. It deletes the gateways that the bypass has created, which AWS bills until then."
 
 
-def of_failure(start: Start) -> str:
-    """Return the sentences that follow an error message."""
+def doubts(found: Bypass) -> list[str]:
+    """Return a warning about the routes that a bypass without a record may have moved too."""
+    clients = found.clients
+    if not (clients.routes and clients.doubtful_routes):
+        return []
+    return [
+        f"{format_tables(clients.doubtful_routes)} also use NAT gateways, and the bypass {clients.bypass_id} has not"
+        " recorded whether it has moved them. If they are this cluster's clients, run the bypass with them in"
+        " bypass_route_table_ids."
+    ]
+
+
+def of_failure(start: Start, error: str) -> str:
+    """Return the message for a bypass that has failed after its first step."""
+    found = start.found
+    fix = f"{outage.REPEAT}."
+    advice = "repeat the command."
+    if start.lacks_gateway and (subnet_id := found.subnet_outside(found.chosen_zones)):
+        fix = f"try another AZ: repeat the command with {_other_subnet(found, subnet_id)}"
+        advice = f"set bypass_subnet_ids to {fix}"
     billed = f" AWS bills {', '.join(start.billed)} until you run {FINISH}." if start.billed else ""
-    return f"The bypass is not complete: repeat the command.{billed}"
+    message = f"{error.rstrip('.')}.{billed} The bypass is not complete, so {advice}"
+    return start.rerouting.outage.announce(message, fix)
+
+
+def _other_subnet(found: Bypass, subnet_id: str) -> str:
+    return f"-e bypass_subnet_ids={subnet_id}" + (" instead of bypass_gateway_ids" if found.request.gateway_ids else "")
+
+
+def _gateways(rerouting: Rerouting, routes: Iterable[Route], is_preview: bool) -> dict[Route, AwsObject]:
+    """Return each route's gateway as AWS has reported it last, or as a preview has planned it."""
+    found = {}
+    for route in routes:
+        current = rerouting.current(route)
+        planned = rerouting.targets.get(route) if is_preview else None
+        found[route] = planned or rerouting.clients.gateway_of(current) or {"NatGatewayId": current.target}
+    return found
+
+
+def _clients_and_gateways(used: Mapping[Route, AwsObject], is_preview: bool) -> Iterator[str]:
+    routes_by_gateway: dict[str, list[Route]] = {}
+    for route, gateway in used.items():
+        through = gateway["NatGatewayId"] or f"a new NAT gateway in {gateway['SubnetId']}"
+        address = " and ".join(gateways.public_ips(gateway))
+        with_address = f", with the public address {address}" if address else ""
+        routes_by_gateway.setdefault(through + with_address, []).append(route)
+    for gateway_text, routes in routes_by_gateway.items():
+        yield f"The clients of {format_tables(routes)} {'would ' * is_preview}use {gateway_text}."
+
+
+# --- the cleanup
 
 
 def finish_problems(found: Bypass) -> Iterator[str]:
+    clients = found.clients
+    if clients.interfaces and clients.cut_off_routes:
+        yield "Nothing was changed, because the bypass is still needed."
     for gateway in found.own_gateways:
-        if tables := found.users_of(gateway):
-            fix = way_back(found, found.id) if found.interfaces else "change their routes"
-            yield f"Nothing was changed: {' and '.join(tables)} would lose {gateways.describe(gateway)}. First {fix}."
+        if used := gateways.routes_to(gateway, clients.tables):
+            yield (
+                f"Nothing was changed: {format_tables(used)} would lose {gateways.describe(gateway)}."
+                f" {_how_to_free(found, used)}"
+            )
+
+
+def run_bypass(found: Bypass, current: outage.Outage) -> str:
+    """Return the advice to start a bypass. Only their inventory identifies existing instances."""
+    if found.request.cluster.interface_ids:
+        return "run ansible-playbook evernat.aws.bypass, with the same options."
+    return f"run: {current.bypass_command(found.cluster)}"
+
+
+def _how_to_free(found: Bypass, used: Sequence[Route]) -> str:
+    clients = found.clients
+    own = [route for route in used if route in clients.bypassed_routes]
+    if not (clients.interfaces and own):
+        return "First change their routes."
+    if not clients.routes_to_cluster:
+        return f"First {way_back(found, clients.bypass_id)}."
+    return f"Other routes lead to the cluster again. Once it works, return these too:{_return_commands(found, own)}"
 
 
 def of_finish(found: Bypass) -> Iterator[str]:
-    if found.id and not found.routes_to_cluster:
-        yield f"No route leads to the cluster, so it stays bypassed. To use it again, {way_back(found, found.id)}."
-    elif found.id or found.own_gateways or found.own_addresses:
-        yield f"Nothing of the bypass of {found.request.name} remains after these steps."
+    clients, cluster = found.clients, found.cluster
+    if clients.bypass_id and not clients.routes_to_cluster:
+        fix = way_back(found, clients.bypass_id)
+        yield f"No route leads to the cluster, so it stays bypassed. To use it again, {fix}."
+    elif clients.bypass_id and (left := clients.bypassed_routes):
+        yield (
+            f"The bypass of {cluster.name} is finished, but {format_routes(route.key for route in left)} stay with your"
+            f" NAT gateways. To return them to the cluster:{_return_commands(found, left)}"
+        )
+    elif clients.doubtful_routes:
+        yield (
+            f"The bypass of {cluster.name} is finished. {format_tables(clients.doubtful_routes)} use your NAT gateways."
+            " If the bypass has moved them, point them to the cluster's active ENI."
+        )
+    elif clients.bypass_id or found.own_gateways or found.own_addresses:
+        yield f"Nothing of the bypass of {cluster.name} remains after these steps."
     else:
-        yield f"There is no bypass of {found.request.name} in {found.region}."
+        yield f"There is no bypass of {cluster.name} in {cluster.account_and_region}."
+
+
+def _return_commands(found: Bypass, routes: Iterable[Route]) -> str:
+    """Return a line for each route that points it to its previous ENI, or to the active one after a failover."""
+    active = [str(route.target) for route in found.clients.routes_to_cluster]
+    lines = []
+    for route in routes:
+        origin = found.clients.origin_of(route)
+        lines.append(replace_command(route, origin if origin in active else active[0], found.cluster.region))
+    return "".join(f"\n{line}" for line in lines)
+
+
+# --- the move to NAT gateways
 
 
 def of_exit(plan: ToGateways, is_preview: bool) -> Iterator[str]:
     pair = plan.pair
-    for name, gateway in plan.gateways.items():
-        through, address = gateway.get("NatGatewayId") or "a new NAT gateway", pair.elastic_ip(name)["PublicIp"]
-        tables = " and ".join(pair.tables_of(name))
-        yield f"The clients of {tables} {'would ' * is_preview}use {through}, with the public address {address}."
+    yield from _clients_and_gateways(_gateways(plan.rerouting, pair.clients.routes, is_preview), is_preview)
     if is_preview:
-        outage = "" if pair.bypass_gateways else " They would have no NAT until AWS has created the gateways."
-        yield f"Their open connections would break.{outage}"
+        downtime = " They would have no NAT until AWS has created the gateways."
+        yield f"Their open connections would break.{downtime if pair.clients.routes_to_cluster else ''}"
         return
     if others := [
         pair.elastic_ip(name).get("PublicIp", name) for name in pair.elastic_ip_names if name not in plan.names

@@ -150,6 +150,10 @@ class Api:
             botocore.parsers.ResponseParserError,
         ) as error:
             raise to_api_error(error) from error
+        except RuntimeError as error:  # botocore has no type or code for credentials that have expired locally
+            if "expired" not in str(error):
+                raise
+            raise ApiError("ExpiredToken", str(error)) from error
 
     def _client(self, timeout: float) -> Any:
         cap = next((cap for cap in CLIENT_TIMEOUTS_SECONDS if cap <= timeout), CLIENT_TIMEOUTS_SECONDS[-1])

@@ -154,7 +154,7 @@ def _read_environment(
             "zones": lambda: ec2.list_all("describe_availability_zones", "AvailabilityZones", {}),
             "all_interfaces": lambda: ec2.interfaces({"tag-key": pair_info.PAIR_TAG}),
             "instances": lambda: ec2.instances(own),
-            "addresses": lambda: ec2.list_all("describe_addresses", "Addresses", {"domain": "vpc"}),
+            "addresses": lambda: ec2.list_all("describe_addresses", "Addresses", {}),
             "elastic_ip_quota": lambda: _elastic_ip_quota(ec2),
             "gateways": lambda: ec2.list_all("describe_internet_gateways", "InternetGateways", own),
             "host_interfaces": lambda: ec2.interfaces({f"tag:{pair_info.HOST_TAG}": name}),
@@ -204,7 +204,7 @@ def _read_pairs(ec2: Ec2, name: Optional[str], detailed: bool, groups: bool = Tr
         "instances": lambda: ec2.instances(filters),
     }
     if detailed:
-        first["addresses"] = lambda: ec2.list_all("describe_addresses", "Addresses", {"domain": "vpc"})
+        first["addresses"] = lambda: ec2.list_all("describe_addresses", "Addresses", {})
     found = {"tables": [], "groups": [], **ec2.concurrently(first)}
     vpc_filter = {"vpc-id": sorted({raw["VpcId"] for raw in found["interfaces"]})}
     if ownership.owners_by_interface(found["interfaces"]):

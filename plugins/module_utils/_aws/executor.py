@@ -29,7 +29,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api impo
 AwsResponse = Mapping[str, Any]  # a boto3 response
 RETRY_INTERVAL_SECONDS = 2.0
 ACCESS_DENIED_CODES = (UNAUTHORIZED_CODE, "AccessDenied", "AccessDeniedException")
-ANY_ERROR = "*"  # the pattern that matches every error
+ANY_ERROR = "*"  # tolerates every error, but those of `awaits` only once the time is up
 # Eventual-consistency errors about a resource that was just created. A new instance profile takes longest to reach EC2.
 NOT_YET_VISIBLE = re.compile(r"\.NotFound|\.Unknown\b|does not exist|NoSuchEntity|instance profile", re.IGNORECASE)
 # These operations accept a ClientToken, which makes a retry after a lost response safe.
@@ -180,6 +180,9 @@ def _run_step(step: Step, api: Api) -> AwsResponse:
                 return response
         except ApiError as error:
             is_denied = _is_denied(error)
+            if ANY_ERROR in step.tolerates and _matches(step.awaits, error) and api.pause(RETRY_INTERVAL_SECONDS):
+                is_repeated = True
+                continue
             if ANY_ERROR in step.tolerates or (_matches(step.tolerates, error) and not is_denied):
                 return {"refused": error.message or error.code, "code": error.code}
             purpose = f". The call was needed to {step.text}" if step.text else ""

@@ -65,7 +65,9 @@ def table_of_gateway(gateway: AwsObject, tables: Iterable[AwsObject]) -> AwsObje
     return next((table for table in tables if table["RouteTableId"] == gateway.get("RouteTableId")), {})
 
 
-def remote_clients(nat_tables: Iterable[AwsObject], admitted: Sequence[str] = (routes.DEFAULT_ROUTE_CIDR,)) -> list[str]:
+def remote_clients(
+    nat_tables: Iterable[AwsObject], admitted: Sequence[str] = (routes.DEFAULT_ROUTE_CIDR,)
+) -> list[str]:
     """Return the networks outside the VPC that can use a NAT, as CIDRs or prefix list IDs.
 
     Their routes to the NAT may be in another account, so they are recognized by the NAT's route back to them.

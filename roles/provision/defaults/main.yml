@@ -17,6 +17,7 @@ provision_eni_ip_count: 1
 provision_elastic_ips: []
 provision_client_cidrs: []
 provision_shared_client_cidrs: []
+provision_ignored_cidrs: []
 provision_nat64: false
 provision_admin_cidrs: []
 provision_ssh_port:  # unset: the nodes' SSH settings determine it

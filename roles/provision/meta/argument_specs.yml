@@ -107,6 +107,14 @@ argument_specs:
         description:
           - CIDRs of additional clients whose packets can arrive in any Availability Zone, such as networks behind a transit gateway.
           - They use the egress IP of the instance that receives them.
+      provision_ignored_cidrs:
+        type: list
+        elements: str
+        default: []
+        version_added: 0.7.0
+        description:
+          - Networks behind a transit gateway that use no NAT in this VPC, as CIDRs or prefix list IDs.
+          - The role replaces another NAT only if each network that it has a route back to is a client or is listed here.
       provision_nat64:
         type: bool
         default: false

@@ -3,6 +3,7 @@
 ---
 # Entry point teardown: list a NAT cluster's AWS resources, pause, and remove them. Used by the playbook teardown.
 # Resources are found by tag, so this also works after an interrupted run, with changed variables, or a second time.
+# The action refuses if the variables describe another VPC, Region or account than the cluster's.
 # settings.yml registers the validated role variables as __provision_wanted.
 - name: Read the settings
   ansible.builtin.import_tasks: settings.yml
@@ -24,8 +25,9 @@
     # `goes` lists the resources that the dry run above would delete. In a pipe, the pause's own prompt appears only after the pause.
     - name: List the resources to remove
       ansible.builtin.debug:
-        msg: "{{ (__provision_removal.goes or [__provision_nothing]) + __provision_removal.notes | default([]) + __provision_warning }}"
+        msg: "{{ __provision_heading + (__provision_removal.goes or [__provision_nothing]) + __provision_removal.notes | default([]) + __provision_warning }}"
       vars:
+        __provision_heading: "{{ ['To remove from the ' ~ __provision_removal.cluster ~ ':'] if __provision_removal.cluster is defined else [] }}"
         __provision_nothing: No AWS resources found for {{ __provision_wanted.name }} in {{ __provision_removal.searched | default('this Region') }}.
         __provision_warning: >-
           {{ ['The removal starts in ' ~ __provision_wait ~ ' s. To cancel, press Ctrl+C and then A.']

@@ -139,7 +139,8 @@ def _check_topology(account: Account) -> list[str]:
         each["NetworkInterfaceId"] for each in account.pair.interfaces if not account.pair.matches_topology(each)
     ]
     conflict = account.pair.topology_conflict(", ".join(mismatched))
-    return mismatched and [f"The cluster {account.pair.name} exists, and {conflict}, or run the teardown first."]
+    fix = 'For a second cluster, or to migrate, see "Change the topology" in docs/migration.md.'
+    return mismatched and [f"The cluster {account.pair.name} exists, and {conflict}. {fix}"]
 
 
 def _check_placement(account: Account) -> Iterator[str]:

@@ -294,6 +294,7 @@ def _check_networks(wanted: Settings) -> Iterator[str]:
     named = {
         "provision_client_cidrs": wanted.get("client_cidrs") or [],
         "provision_shared_client_cidrs": wanted.get("shared_client_cidrs") or [],
+        "provision_ignored_cidrs": [each for each in wanted.get("ignored_cidrs") or [] if not each.startswith("pl-")],
         "provision_hosts, client_cidrs": [
             cidr for host in wanted.get("hosts", []) for cidr in host.get("client_cidrs") or []
         ],

@@ -16,191 +16,242 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import EGRESS_TAG, GATEWAY_TAG, tags_of
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import bypass, nat64_vpc, routes
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import bypass, routes
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.clients import Clients
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.extra_routes import format_tables
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity, Selector
 
 AwsObject = Mapping[str, Any]
+RESERVED_TAG_PREFIXES = ("aws:", "evernat:")
 
 
 class Request(NamedTuple):
     """What the user has specified."""
 
-    name: str  # of the cluster
-    owner: str = ""  # its tag evernat:owner, if Terraform manages it
-    is_of_site: bool = False  # whether the variables are those of `site`, which rules out a Terraform cluster
-    interface_ids: Sequence[str] = ()  # its forwarding ENIs, if they have no tags
-    table_ids: Sequence[str] = ()  # client route tables, which count even if their route is broken
+    cluster: Selector
+    table_ids: Sequence[str] = ()  # the client route tables of the cluster's settings
+    table_tags: Mapping[str, Any] = {}  # selects further ones
+    named_table_ids: Sequence[str] = ()  # bypass_route_table_ids
     gateway_ids: Sequence[str] = ()
     subnet_ids: Sequence[str] = ()  # for new gateways
+    tags: Mapping[str, Any] = {}  # for new gateways and Elastic IPs
+
+    @property
+    def names_targets(self) -> bool:
+        return bool(self.gateway_ids or self.subnet_ids)
 
 
-class Route(NamedTuple):
-    table_id: str
-    destination: str
-    target: str  # the current one; empty if the route is missing
+class Choice(NamedTuple):
+    gateways: Sequence[AwsObject]  # available or pending
+    subnet_ids: Sequence[str]  # each needs a new gateway
 
 
 @dataclass(frozen=True)
 class Bypass:
-    """A cluster's forwarding ENIs, their VPC, and the Region's Elastic IPs, in boto3's format."""
+    """A cluster with its clients, and its VPC's subnets and Availability Zones in boto3's format."""
 
     request: Request
-    region: str
-    vpc_id: str
-    interfaces: Sequence[AwsObject]
-    tables: Sequence[AwsObject]
+    cluster: Identity
+    clients: Clients
     subnets: Sequence[AwsObject]
-    nat_gateways: Sequence[AwsObject]
-    addresses: Sequence[AwsObject]
-    current_ids: Collection[str]  # of the bypasses of all clusters in the Region
+    zones: Sequence[AwsObject]
 
     # --- the cluster
 
-    @cached_property
-    def interface_ids(self) -> list[str]:
-        return [each["NetworkInterfaceId"] for each in self.interfaces]
-
-    @property
-    def id(self) -> str:
-        """The ID of the current bypass, or an empty string."""
-        return max((tags_of(each).get(bypass.TAG, "") for each in self.interfaces), default="")
-
     @property
     def is_filtered(self) -> bool:
-        return any(EGRESS_TAG in tags_of(each) for each in self.interfaces)
+        return any(EGRESS_TAG in tags_of(each) for each in self.clients.interfaces)
+
+    @property
+    def user_tags(self) -> dict[str, str]:
+        """The tags that an organization may require. The cluster's ENIs have them, even if only its name is given."""
+        found = {key: value for each in self.clients.interfaces for key, value in tags_of(each).items()}
+        inherited = {key: value for key, value in found.items() if not key.startswith(RESERVED_TAG_PREFIXES)}
+        return {**inherited, **{str(key): str(value) for key, value in self.request.tags.items()}}
 
     @cached_property
-    def to_mark(self) -> dict[str, str]:
-        """The current bypass ID of each ENI and egress IP. In a failover, an address may be on no ENI."""
-        own_ids = {tags_of(each).get(bypass.TAG) for each in self.interfaces} - {None}
-        egress_ips = [
+    def egress_ips(self) -> list[AwsObject]:
+        """The cluster's egress IPs. In a failover, an address may be on no ENI."""
+        clients = self.clients
+        return [
             each
-            for each in self.addresses
-            if each.get("NetworkInterfaceId") in self.interface_ids or tags_of(each).get(bypass.TAG) in own_ids
+            for each in clients.addresses
+            if each.get("NetworkInterfaceId") in clients.interface_ids
+            or (tags_of(each).get(bypass.TAG) == clients.bypass_id and not each.get("NetworkInterfaceId"))
         ]
-        return {
-            **{each["NetworkInterfaceId"]: tags_of(each).get(bypass.TAG, "") for each in self.interfaces},
-            **{each["AllocationId"]: tags_of(each).get(bypass.TAG, "") for each in egress_ips},
-        }
 
     @property
-    def marked_in_vain(self) -> list[str]:
+    def marked_in_vain(self) -> list[AwsObject]:
         """The tagged Elastic IPs that a gateway has taken, or whose cluster is gone. The tag would slow a next one."""
+        clients = self.clients
+        current_ids = {tags_of(each).get(bypass.TAG) for each in (*clients.interfaces, *clients.other_interfaces)}
         return [
-            each["AllocationId"]
-            for each in self.addresses
+            each
+            for each in clients.addresses
             if bypass.TAG in tags_of(each)
-            if tags_of(each)[bypass.TAG] not in self.current_ids or gateways.holding(each, self.nat_gateways)
+            if tags_of(each)[bypass.TAG] not in current_ids or gateways.holding(each, clients.nat_gateways)
         ]
 
-    # --- routes
-
-    @cached_property
-    def routes_to_move(self) -> list[Route]:
-        """The default and NAT64 routes that lead to the cluster, and the broken ones of the listed tables."""
-        found = []
-        for table in self.tables:
-            table_id, is_listed = table["RouteTableId"], table["RouteTableId"] in self.request.table_ids
-            default = routes.default_route_target(table["Routes"])
-            if default in self.interface_ids or (is_listed and routes.leads_nowhere(default)):
-                found.append(Route(table_id, routes.DEFAULT_ROUTE_CIDR, default))
-            nat64 = nat64_vpc.prefix_routes([table]).get(table_id, {})
-            if routes.target(nat64) in self.interface_ids or (is_listed and nat64.get("State") == "blackhole"):
-                found.append(Route(table_id, routes.NAT64_PREFIX, routes.target(nat64)))
-        return found
-
-    @property
-    def routes_to_cluster(self) -> list[Route]:
-        return [route for route in self.routes_to_move if route.target in self.interface_ids]
-
-    @property
-    def other_routes(self) -> list[tuple[str, str]]:
-        """The table and destination of each route to the cluster that a bypass leaves."""
-        return [
-            (table["RouteTableId"], destination)
-            for table in self.tables
-            for destination, _interface in routes.non_default_routes(table["Routes"], self.interface_ids)
-            if destination != routes.NAT64_PREFIX
-        ]
-
-    def users_of(self, gateway: AwsObject) -> list[str]:
-        """Return the route tables in use that have a route to a gateway."""
-        return [*dict.fromkeys(table for table, _cidr in gateways.routes_to(gateway["NatGatewayId"], self.tables))]
-
-    # --- gateways
+    # --- what a bypass has created
 
     @property
     def own_gateways(self) -> list[AwsObject]:
-        return gateways.created_by_bypass(self.nat_gateways, self.request.name, self.vpc_id)
+        return self._created(self.clients.nat_gateways)
 
     @property
     def own_addresses(self) -> list[AwsObject]:
-        return gateways.created_by_bypass(self.addresses, self.request.name, self.vpc_id)
+        return self._created(self.clients.addresses)
+
+    def _created(self, resources: Sequence[AwsObject]) -> list[AwsObject]:
+        vpc_id = self.cluster.vpc_id
+        return gateways.created_by_bypass(resources, self.cluster.name, vpc_id) if vpc_id else []
 
     @property
     def releasable_addresses(self) -> list[AwsObject]:
         """The bypass's addresses that the user has not put to another use. A deleted gateway may still show one."""
-        tagged = [each for each in self.nat_gateways if GATEWAY_TAG in tags_of(each)]
+        tagged = [each for each in self.clients.nat_gateways if GATEWAY_TAG in tags_of(each)]
         own = [address.get("NetworkInterfaceId") for each in tagged for address in each.get("NatGatewayAddresses", ())]
         return [each for each in self.own_addresses if each.get("NetworkInterfaceId") in (None, "", *own)]
 
-    @cached_property
-    def _usable_gateways(self) -> list[AwsObject]:
-        """The gateways that reach the internet, or will soon. A regional one has no subnet."""
-        return [
+    @property
+    def superseded_gateways(self) -> list[AwsObject]:
+        """The bypass's gateways that are not chosen and serve no other clients. Those without any come first."""
+        users = {each["NatGatewayId"]: gateways.routes_to(each, self.clients.tables) for each in self.own_gateways}
+        found = [
             each
-            for each in self.nat_gateways
-            if each["State"] in (gateways.PENDING, gateways.AVAILABLE) and each.get("ConnectivityType") != "private"
-            if not each.get("SubnetId") or self._is_public(each["SubnetId"])
+            for each in self.own_gateways
+            if each not in self.choice.gateways and {*users[each["NatGatewayId"]]} <= {*self.clients.routes}
         ]
+        return sorted(found, key=lambda each: len(users[each["NatGatewayId"]]))
 
-    def choose(self) -> tuple[list[AwsObject], list[str]]:
-        """Return the gateways to use, and the subnets that need a new one.
+    # --- routes and their gateways
 
-        The user's own gateways come first, because a new one takes minutes.
+    @cached_property
+    def routes_to_move(self) -> list[Route]:
+        """The routes that do not lead to a working gateway, or not to the one that the options name."""
+        return [route for route in self.clients.routes if not self._is_settled(route)]
+
+    def _is_settled(self, route: Route) -> bool:
+        if not (gateways.is_target(route) and self.clients.has_nat(route)):
+            return False
+        if not self.request.names_targets:
+            return True
+        gateway = self.clients.gateway_of(route)
+        return gateway in self.choice.gateways and self.zone_of(gateway) == self.preferred_zone(route)
+
+    @cached_property
+    def choice(self) -> Choice:
+        """The gateways to use, and the subnets that need a new one. Existing ones come first: a new one takes minutes.
+
+        Without options, a repeated run stays with its gateways, because the others may be in a failed AZ.
         """
         request, usable = self.request, self._usable_gateways
         if request.gateway_ids:
-            return [each for each in usable if each["NatGatewayId"] in request.gateway_ids], []
+            return Choice([each for each in usable if each["NatGatewayId"] in request.gateway_ids], [])
         if request.subnet_ids:
-            subnets = [*request.subnet_ids]
-        elif any(each["State"] == gateways.AVAILABLE and each not in self.own_gateways for each in usable):
-            return usable, []
-        else:
-            subnets = self._default_subnets()
-        existing = [each for each in usable if each.get("SubnetId") in subnets]
-        return existing, [each for each in subnets if each not in [gateway["SubnetId"] for gateway in existing]]
+            return self._in_subnets([each for each in request.subnet_ids if each in self._zones])
+        targets = {route.target for route in self.clients.routes if self.clients.has_nat(route)}
+        in_use = [each for each in usable if each["NatGatewayId"] in targets]
+        if in_use:
+            return Choice([*in_use, *(each for each in usable if each in self.own_gateways)], [])
+        subnet_ids = self._default_subnets()
+        by_default = [each for each in self.own_gateways if each.get("SubnetId") in subnet_ids]
+        if any(each["State"] == gateways.AVAILABLE and each not in by_default for each in usable):
+            return Choice(usable, [])
+        return self._in_subnets(subnet_ids)
 
-    def _default_subnets(self) -> list[str]:
-        """Return a public subnet for each of the cluster's AZs that has clients. Its own subnets are preferred."""
-        own = [each["SubnetId"] for each in self.interfaces]
-        public = [
-            each["SubnetId"] for each in self.subnets if each.get("CidrBlock") and self._is_public(each["SubnetId"])
+    def _in_subnets(self, subnet_ids: Sequence[str]) -> Choice:
+        """Return the gateways of these subnets, and those of the other subnets that some clients are nearest to."""
+        existing = [each for each in self._usable_gateways if each.get("SubnetId") in subnet_ids]
+        zones = sorted({self._zones[each] for each in subnet_ids})
+        needed = {self._nearest_zone(route.table_id, zones) for route in self.clients.routes if zones}
+        needed -= {self.zone_of(each) for each in existing}
+        by_zone = {self._zones[each]: each for each in reversed(subnet_ids)}
+        return Choice(existing, [by_zone[zone] for zone in zones if zone in needed])
+
+    @cached_property
+    def _usable_gateways(self) -> list[AwsObject]:
+        """The gateways that reach the internet and all clients, or will soon. Available ones come first."""
+        found = [each for each in self._public_gateways if not self.clients.without_return_route(each)]
+        return sorted(found, key=lambda each: each["State"] != gateways.AVAILABLE)
+
+    @cached_property
+    def _public_gateways(self) -> list[AwsObject]:
+        return [
+            each
+            for each in self.clients.nat_gateways
+            if each["State"] in (gateways.PENDING, gateways.AVAILABLE) and each.get("ConnectivityType") != "private"
+            if not each.get("SubnetId") or self._is_public(each["SubnetId"])  # a regional gateway has no subnet
+        ]
+
+    @cached_property
+    def _subnet_by_zone(self) -> dict[str, str]:
+        """A subnet in which a gateway would work, for each AZ that has one. The cluster's own are preferred."""
+        own = [each["SubnetId"] for each in self.clients.interfaces]
+        usable = [
+            each["SubnetId"]
+            for each in self.subnets
+            if each.get("CidrBlock") and self._is_public(each["SubnetId"])
+            if not self.clients.without_return_route(each)
         ]
         by_zone: dict[str, str] = {}
-        for subnet in sorted(public, key=lambda each: each not in own):
+        for subnet in sorted(usable, key=lambda each: each not in own):
             by_zone.setdefault(self._zones[subnet], subnet)
-        candidates = sorted(by_zone.keys() & {self._zones.get(each) for each in own} or by_zone)
-        used = {self._nearest_zone(route.table_id, candidates) for route in self.routes_to_move if candidates}
-        return [by_zone[zone] for zone in candidates if zone in used]
+        return by_zone
 
-    def nearest(self, table_id: str, candidates: Sequence[AwsObject]) -> AwsObject:
-        """Return the gateway in the AZ that has most of a table's subnets."""
-        by_zone = {self._zones.get(each.get("SubnetId", ""), ""): each for each in reversed(candidates)}
-        return by_zone[self._nearest_zone(table_id, sorted(by_zone))]
+    def _default_subnets(self) -> list[str]:
+        """Return a subnet for each of the cluster's AZs, or for any AZ if those have none."""
+        own_zones = {self._zones.get(each["SubnetId"]) for each in self.clients.interfaces}
+        return [self._subnet_by_zone[zone] for zone in self._subnet_by_zone.keys() & own_zones or self._subnet_by_zone]
+
+    def subnet_outside(self, zones: Collection[str]) -> str:
+        """Return a subnet for a gateway in none of these AZs, or an empty string."""
+        return next((subnet for zone, subnet in sorted(self._subnet_by_zone.items()) if zone not in zones), "")
+
+    # --- Availability Zones
+
+    def zone_of(self, gateway: AwsObject) -> str:
+        """Return a gateway's AZ, or an empty string for a regional gateway."""
+        return self._zones.get(gateway.get("SubnetId", ""), "")
+
+    @cached_property
+    def chosen_zones(self) -> list[str]:
+        new = (self._zones[each] for each in self.choice.subnet_ids)
+        return sorted({*map(self.zone_of, self.choice.gateways), *new})
+
+    def preferred_zone(self, route: Route) -> str:
+        return self._nearest_zone(route.table_id, self.chosen_zones)
+
+    def nearest(self, route: Route, candidates: Sequence[AwsObject]) -> AwsObject:
+        """Return the first gateway in the AZ that has most of the subnets of a route's table."""
+        by_zone = {self.zone_of(each): each for each in reversed(candidates)}
+        return by_zone[self._nearest_zone(route.table_id, sorted(by_zone))]
+
+    def border_group(self, subnet_id: str) -> str:
+        """Return the network border group of a Local Zone's subnet, which its Elastic IP must share, or ''."""
+        groups = {each["ZoneName"]: each.get("NetworkBorderGroup", "") for each in self.zones}
+        group: str = groups.get(self._zones[subnet_id], "")
+        return "" if group == self.cluster.region else group
 
     def _nearest_zone(self, table_id: str, zones: Sequence[str]) -> str:
-        counts = Counter(
-            zone for each, zone in self._zones.items() if self._table_of(each).get("RouteTableId") == table_id
-        )
+        counts = self._zones_by_table.get(table_id, Counter())
         return max(zones, key=lambda zone: counts[zone])
+
+    @cached_property
+    def _zones_by_table(self) -> dict[str, Counter[str]]:
+        found: dict[str, Counter[str]] = {}
+        for subnet_id, zone in self._zones.items():
+            found.setdefault(self._table_of(subnet_id).get("RouteTableId", ""), Counter())[zone] += 1
+        return found
 
     @cached_property
     def _zones(self) -> dict[str, str]:
         return {each["SubnetId"]: each["AvailabilityZone"] for each in self.subnets}
 
     def _table_of(self, subnet_id: str) -> AwsObject:
-        return routes.table_of(subnet_id, self.tables)
+        return routes.table_of(subnet_id, self.clients.tables)
 
     def _is_public(self, subnet_id: str) -> bool:
         target = routes.default_route_target(self._table_of(subnet_id).get("Routes", ()))
@@ -208,25 +259,57 @@ class Bypass:
 
     # --- validation
 
-    def problems(self) -> Iterator[str]:
-        """Yield the reasons why the bypass cannot start."""
-        request, usable = self.request, [each["NatGatewayId"] for each in self._usable_gateways]
+    def problems(self) -> list[str]:
+        """Return the reasons why the bypass cannot start."""
+        return [*self._option_problems()] or [*self._route_problems()]
+
+    def _option_problems(self) -> Iterator[str]:
+        request, vpc_id = self.request, self.cluster.vpc_id
+        public = {each["NatGatewayId"]: each for each in self._public_gateways}
+        usable = [each["NatGatewayId"] for each in self._usable_gateways]
         for each in request.gateway_ids:
-            if each not in usable:
+            if each in public:
+                yield from self._return_route_problems(f"bypass_gateway_ids has {each}", public[each])
+            else:
                 yield (
-                    f"bypass_gateway_ids has {each}, which is no working public NAT gateway of {self.vpc_id}."
+                    f"bypass_gateway_ids has {each}, which is no working public NAT gateway of {vpc_id}."
                     f" {'Choose from ' + ', '.join(usable) if usable else 'Omit the variable to create one'}."
                 )
         for each in request.subnet_ids:
-            if each not in self._zones or not self._is_public(each):
+            if each in self._zones and self._is_public(each):
+                yield from self._return_route_problems(f"bypass_subnet_ids has {each}", {"SubnetId": each})
+            else:
                 yield (
-                    f"bypass_subnet_ids has {each}, which is no public subnet of {self.vpc_id}. Choose one whose"
+                    f"bypass_subnet_ids has {each}, which is no public subnet of {vpc_id}. Choose one whose"
                     " default route leads to an internet gateway."
                 )
-        if not (self.routes_to_move or self.id or self.own_gateways):
+        known = [table["RouteTableId"] for table in self.clients.tables]
+        for each in request.named_table_ids:
+            if each not in known:
+                yield f"bypass_route_table_ids has {each}, which is no route table of {vpc_id}. Correct or remove it."
+
+    def _return_route_problems(self, subject: str, gateway: AwsObject) -> Iterator[str]:
+        if cut_off := self.clients.without_return_route(gateway):
             yield (
-                f"No route of {self.vpc_id} leads to the cluster {request.name}. If the clients' default routes are"
+                f"{subject}, whose route table has no route back to the clients {', '.join(cut_off)}. Add the route to"
+                " their transit gateway there, or choose another."
+            )
+
+    def _route_problems(self) -> Iterator[str]:
+        clients, cluster = self.clients, self.cluster
+        if self.routes_to_move and not any(self.choice):
+            yield f"{cluster.vpc_id} has no public subnet for a NAT gateway. Restore the route to its internet gateway."
+        if clients.routes:
+            return
+        doubtful = clients.doubtful_routes
+        if not doubtful:
+            yield (
+                f"No route of {cluster.vpc_id} leads to the cluster {cluster.name}. If the clients' default routes are"
                 " missing or blackholes, list their tables in bypass_route_table_ids."
             )
-        elif self.routes_to_move and not (request.gateway_ids or any(self.choose())):
-            yield f"{self.vpc_id} has no public subnet for a NAT gateway. Restore the route to its internet gateway."
+        elif self.request.names_targets or not all(map(clients.has_nat, doubtful)):
+            yield (
+                f"The bypass {clients.bypass_id} has not recorded which of {format_tables(doubtful)} it has moved. Name"
+                " the cluster's tables, and repeat the command:"
+                f" -e bypass_route_table_ids={','.join(route.table_id for route in doubtful)}"
+            )

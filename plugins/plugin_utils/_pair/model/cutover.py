@@ -9,20 +9,26 @@ until then. plan/cutover.py has the calls. No I/O. PRIVATE to the collection.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from functools import cached_property
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import dependents
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
     DEFAULT_ROUTE_CIDR,
     NAT64_PREFIX,
+    NAT_ID_PREFIXES,
     default_route,
     default_route_target,
     leads_nowhere,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.extra_routes import format_routes
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.clients import remote_clients_of
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.extra_routes import format_routes, format_tables
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Pair, Slot
+
+PREFIX_LIST_HINT = " For a prefix list, put its networks in the first variable, and its ID in the second."
 
 
 def slot_of(address: JsonObject) -> Slot:
@@ -55,11 +61,17 @@ class Cutover:
 
     @cached_property
     def incoming(self) -> dict[str, JsonObject]:
-        """The listed Elastic IPs that are in use outside the cluster, replace another one, or were freed late."""
-        return {
+        """The listed Elastic IPs that are in use outside the cluster, replace another one, or were freed late.
+
+        They include the cluster's own addresses that an unfinished move to NAT gateways has left free.
+        """
+        pair = self.pair
+        own = {name: pair.elastic_ip(name) for name in self._started if pair.bypass_id}
+        left_free = {name: each for name, each in own.items() if each and not each.get("NetworkInterfaceId")}
+        return left_free | {
             name: each
             for name, each in self.listed.items()
-            if each.get("NetworkInterfaceId") not in self.pair.interface_ids
+            if each.get("NetworkInterfaceId") not in pair.interface_ids
             and (each.get("NetworkInterfaceId") or self.outgoing(name) or name in self._started)
         }
 
@@ -74,8 +86,8 @@ class Cutover:
 
     def addresses_behind(self, target: str) -> list[str]:
         """Return the Elastic IPs of the ENI or instance to which some default routes lead."""
-        tables = {table for table in self._routes if self.target_of(table) == target}
-        return [each["PublicIp"] for each in self.pair.found["addresses"] if tables & {*self._tables_using(each)}]
+        addresses = self.pair.found["addresses"]
+        return [each["PublicIp"] for each in addresses if target in [route.target for route in self.routes_using(each)]]
 
     def gateway_of(self, address: JsonObject) -> JsonObject:
         """Return the NAT gateway that has an Elastic IP, or an empty mapping."""
@@ -116,7 +128,8 @@ class Cutover:
         ]
 
     def problems(self) -> Iterator[str]:
-        """Yield an error for each listed Elastic IP that must not be taken from where it is."""
+        """Yield an error for each Elastic IP that must stay where it is, and for clients that would be left behind."""
+        yield from self._remote_client_problems()
         for address in self.incoming.values():
             obstacle = self._obstacle(address) if address.get("NetworkInterfaceId") else ""
             if obstacle:
@@ -140,16 +153,17 @@ class Cutover:
         """Return why an associated address cannot move. Only the NAT that this cluster replaces may lose one."""
         if gateway := self.gateway_of(address):
             return self._gateway_obstacle(gateway)
-        users = self._tables_using(address)
+        users = self.routes_using(address)
         clusters = [each["NetworkInterfaceId"] for each in self.previous_interfaces]
-        if not {*users} & {*self.unrouted} and address["NetworkInterfaceId"] not in clusters:
+        if (
+            not any(route.table_id in self.unrouted for route in users)
+            and address["NetworkInterfaceId"] not in clusters
+        ):
             return "Disassociate it there first."
-        in_use = {table["RouteTableId"] for table in self.pair.vpc["tables"] if table.get("Associations")}
-        stranded = [each for each in users if each in in_use and each not in self.unrouted]
-        if stranded:
+        if stranded := self._left_behind(users):
             return (
-                f"Moving it would cut off the clients of {' and '.join(stranded)}. Add each table to this cluster, or"
-                " change its default route first."
+                f"Moving it would cut off the clients of {format_tables(stranded)}. Add each table to this cluster, or"
+                f" change {format_routes(route.key for route in stranded)} first."
             )
         if not self.pair.wanted["replace_default_routes"]:
             return "Set provision_replace_default_routes=true to move it to this cluster."
@@ -158,7 +172,7 @@ class Cutover:
     def _gateway_obstacle(self, gateway: JsonObject) -> str:
         """Return why a NAT gateway must keep its address. AWS frees that only when the gateway is deleted."""
         pair, gateway_id = self.pair, gateway["NatGatewayId"]
-        used = gateways.routes_to(gateway_id, pair.vpc["tables"])
+        used = gateways.routes_to(gateway, pair.vpc["tables"])
         if gateway["State"] == gateways.DELETING and not used:
             return f"{gateway_id} is being deleted: wait with `aws ec2 wait nat-gateway-deleted`, and run site again."
         if not pair.wanted.get("delete_nat_gateway"):
@@ -166,13 +180,54 @@ class Cutover:
                 f"That is the NAT gateway {gateway_id}, which has to be deleted first. See"
                 ' "From NAT gateways" in docs/migration.md for the ways to do that.'
             )
-        taken = [DEFAULT_ROUTE_CIDR, *([NAT64_PREFIX] if pair.has_nat64 else [])]
-        stranded = [(table, cidr) for table, cidr in used if table not in self.unrouted or cidr not in taken]
-        if stranded:
-            return f"Deleting {gateway_id} would cut off {format_routes(stranded)}. Change these routes first."
+        if stranded := self._left_behind(used):
+            routes = format_routes(route.key for route in stranded)
+            return f"Deleting {gateway_id} would cut off {routes}. Change these routes first."
         return ""
 
-    def _tables_using(self, address: JsonObject) -> list[str]:
-        """Return the tables that lead to the address's ENI or instance. fck-nat uses a separate ENI for each side."""
-        keys = [key for key in ("NetworkInterfaceId", "InstanceId") if address.get(key)]
-        return [table for table, route in self._routes.items() if any(route.get(key) == address[key] for key in keys)]
+    def routes_using(self, address: JsonObject) -> list[Route]:
+        """Return the routes to the address's gateway, ENI or instance. fck-nat uses a separate ENI for each side."""
+        holders = [
+            self.gateway_of(address).get("NatGatewayId"),
+            *map(address.get, ("NetworkInterfaceId", "InstanceId")),
+        ]
+        return dependents.routes_to([each for each in holders if each], dependents.in_use(self.pair.vpc["tables"]))
+
+    def _left_behind(self, routes: Iterable[Route]) -> list[Route]:
+        """Return those of the routes that this run does not point to the cluster."""
+        pair = self.pair
+        taken = [DEFAULT_ROUTE_CIDR, *([NAT64_PREFIX] if pair.has_nat64 else [])]
+        return [
+            route
+            for route in routes
+            if route.table_id not in self.unrouted or route.destination not in taken
+            if route not in pair.returning_routes
+        ]
+
+    # --- clients behind a transit gateway
+
+    def _remote_client_problems(self) -> Iterator[str]:
+        pair = self.pair
+        admitted = [*pair.client_cidrs, *pair.wanted.get("ignored_cidrs", ())]
+        replaced = {self.target_of(table): table for table in self.tables if table not in pair.bypass_gateways}
+        for target, table in replaced.items():
+            if forgotten := dependents.not_admitted(self._remote_clients_of(target), admitted, pair.vpc_cidrs):
+                has_prefix_list = any(each.startswith("pl-") for each in forgotten)
+                yield (
+                    f"{', '.join(forgotten)} can use {target} through a transit gateway, and would have no NAT once"
+                    f" {table} leads to the cluster. List these networks in provision_shared_client_cidrs, or in"
+                    f" provision_ignored_cidrs if they use no NAT in this VPC.{PREFIX_LIST_HINT * has_prefix_list}"
+                )
+
+    def _remote_clients_of(self, target: str) -> list[str]:
+        """Return the networks outside the VPC that can use the NAT to which a default route leads."""
+        vpc = self.pair.vpc
+        if not target.startswith(NAT_ID_PREFIXES):
+            return []
+        if interfaces := [each for each in self.previous_interfaces if each["NetworkInterfaceId"] == target]:
+            return remote_clients_of(interfaces, vpc["groups"], vpc["tables"])
+        if found := [each for each in vpc.get("nat_gateways", ()) if each["NatGatewayId"] == target]:
+            return dependents.remote_clients([dependents.table_of_gateway(found[0], vpc["tables"])])
+        # Another NAT instance is in one of the public subnets.
+        public = [each for each in vpc["tables"] if default_route_target(each["Routes"]).startswith("igw-")]
+        return dependents.remote_clients(dependents.in_use(public))

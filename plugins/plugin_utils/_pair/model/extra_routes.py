@@ -10,10 +10,10 @@ the VPC in EC2's format. No I/O. PRIVATE to the collection.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import routes
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import dependents, routes
 
 AwsObject = Mapping[str, Any]
 NAT64_HINT = (
@@ -41,9 +41,9 @@ def old_nat_warnings(
         {target for _table, target in replaced if target.startswith(routes.NAT_ID_PREFIXES)} - {*interface_ids}
     ):
         others = [
-            (table, destination)
-            for table, destination, target in _all_routes(tables)
-            if target == gateway and (table not in client_table_ids or destination not in taken)
+            route.key
+            for route in dependents.routes_to([gateway], tables)
+            if route.table_id not in client_table_ids or route.destination not in taken
         ]
         if others:
             warnings.append(
@@ -68,10 +68,8 @@ def blackhole_warnings(tables: Collection[AwsObject], client_table_ids: Collecti
     return [f"The clients' packets to {format_routes(dead)} are lost, because the route's target is gone.{_hint(dead)}"]
 
 
-def _all_routes(tables: Iterable[AwsObject]) -> Iterator[tuple[str, str, str]]:
-    for table in tables:
-        for route in table["Routes"]:
-            yield table["RouteTableId"], routes.destination(route), routes.target(route)
+def format_tables(found: Iterable[dependents.Route]) -> str:
+    return " and ".join(dict.fromkeys(route.table_id for route in found))
 
 
 def format_routes(found: Iterable[tuple[str, str]]) -> str:

@@ -9,7 +9,8 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import GATEWAY_TAG, tags_of
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import routes
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import dependents, routes
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 
 AwsObject = Mapping[str, Any]
 PENDING, AVAILABLE, DELETING = "pending", "available", "deleting"
@@ -34,15 +35,24 @@ def holding(address: AwsObject, gateways: Iterable[AwsObject]) -> AwsObject:
     return {}
 
 
-def routes_to(gateway_id: str, tables: Iterable[AwsObject]) -> list[tuple[str, str]]:
-    """Return the table and the destination of each route to a gateway, for the tables that are in use."""
-    return [
-        (table["RouteTableId"], routes.destination(route))
-        for table in tables
-        if table.get("Associations")
-        for route in table["Routes"]
-        if route.get("NatGatewayId") == gateway_id
-    ]
+def is_target(route: Route) -> bool:
+    """Return whether a route leads to a NAT gateway, even to a deleted one."""
+    return route.target.startswith("nat-")
+
+
+def leads_to(route: Route, gateway: AwsObject) -> bool:
+    return bool(route.target) and route.target == gateway.get("NatGatewayId")
+
+
+def forwards(gateway: AwsObject, tables: Iterable[AwsObject]) -> bool:
+    """Return whether a gateway is available, and has a route on which its packets can leave."""
+    table = dependents.table_of_gateway(gateway, tables)
+    return gateway["State"] == AVAILABLE and not (table and routes.internet_route_problem(table["Routes"]))
+
+
+def routes_to(gateway: AwsObject, tables: Iterable[AwsObject]) -> list[Route]:
+    """Return the routes to a gateway from the tables that are in use."""
+    return dependents.routes_to([gateway["NatGatewayId"]], dependents.in_use(tables))
 
 
 def bypass_label(cluster: str, vpc_id: str) -> str:
@@ -50,11 +60,20 @@ def bypass_label(cluster: str, vpc_id: str) -> str:
     return f"{cluster} in {vpc_id}"
 
 
+def label_of(resource: AwsObject) -> str:
+    return tags_of(resource).get(GATEWAY_TAG, "")
+
+
+def labeled_vpc(resource: AwsObject) -> str:
+    """Return the VPC of the bypass that has created a gateway or an Elastic IP."""
+    return label_of(resource).rpartition(" ")[2]
+
+
 def created_by_bypass(resources: Iterable[AwsObject], cluster: str, vpc_id: str = "") -> list[AwsObject]:
     """Return the existing gateways or Elastic IPs that a bypass of this cluster has created, by default in any VPC."""
     return [
         each
         for each in resources
-        if tags_of(each).get(GATEWAY_TAG, "").startswith(bypass_label(cluster, vpc_id))
+        if label_of(each).startswith(bypass_label(cluster, vpc_id))
         if each.get("State", AVAILABLE) in EXISTING_STATES
     ]

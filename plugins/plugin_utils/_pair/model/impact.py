@@ -11,6 +11,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import leads_nowhere
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.cutover import Cutover
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.extra_routes import format_routes
 
 NO_CHANGE = "The clients keep their routes and their public addresses."
 CONNECTIONS_BREAK = "All their open connections break."
@@ -28,6 +29,9 @@ def describe(cutover: Cutover, reassigned: Mapping[str, str], released: Collecti
         lines.append(f"The IPv6 clients of {' and '.join(pair.nat64_targets)} lose their access to IPv4 servers.")
     if released:
         lines.append(f"The Elastic IP {' and '.join(released)} is released, permanently.")
+    if pair.returning_routes:
+        returning = format_routes(route.key for route in pair.returning_routes)
+        lines.append(f"The clients of {returning} return from the bypass. {CONNECTIONS_BREAK}")
     if pair.bypassed_table_ids:
         lines.append(f"The clients of {' and '.join(pair.bypassed_table_ids)} stay with the bypass.")
     return lines or [NO_CHANGE]

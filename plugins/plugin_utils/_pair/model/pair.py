@@ -23,11 +23,14 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
     name_of,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import bypass, firewalls, nat64_vpc
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
+    DEFAULT_ROUTE_CIDR,
+    NAT64_PREFIX,
     default_route,
-    default_route_target,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import cidrs, extra_routes, host_vars
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.clients import Clients
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachability import (
     problems as reachability_problems,
 )
@@ -143,6 +146,10 @@ class Pair(ABC):
     def tables_of(self, name: str) -> list[str]:
         """Return the client route tables of an egress IP. With several addresses on one ENI, the first has them."""
         return self.route_table_ids if name == self.elastic_ip_names[0] else []
+
+    def egress_ip_of(self, route: Route) -> str:
+        """Return the name of the egress IP for a client route, even if its table is not listed."""
+        return self.elastic_ip_names[0]
 
     private_ips: Sequence[str] = ()  # of the floating ENI
     hosts_need_addresses = False  # whether each host needs its own Elastic IP even without automatic replacement
@@ -384,18 +391,49 @@ class Pair(ABC):
     def cidrs_using(self, table_ids: Sequence[str]) -> list[str]:
         return cidrs_behind(self.network["subnets"], self.network["route_tables"], table_ids)
 
+    @cached_property
+    def clients(self) -> Clients:
+        """The routes that depend on the cluster, whether or not its variables list their tables."""
+        found, terraform = self.found, self.found.get("terraform", {})
+        return Clients(
+            name=self.name,
+            vpc_id=self.vpc_id,
+            interfaces=self.interfaces,
+            other_interfaces=[*found.get("all_interfaces", ()), *terraform.get("all_interfaces", ())],
+            tables=self.vpc["tables"],
+            nat_gateways=found.get("nat_gateways", ()),
+            addresses=found["addresses"],
+            groups=self.vpc["groups"],
+            listed_ids=self.route_table_ids,
+        )
+
     # --- a bypass through NAT gateways (_evernat_core/bypass.py)
 
-    @cached_property
+    @property
     def bypass_id(self) -> str:
-        return max((pair_info.tags_of(each).get(bypass.TAG, "") for each in self.interfaces), default="")
+        return self.clients.bypass_id
 
     @cached_property
     def bypass_gateways(self) -> dict[str, str]:
-        """The NAT gateway of each client route table that a bypass has taken."""
-        targets = {table["RouteTableId"]: default_route_target(table["Routes"]) for table in self.vpc["tables"]}
-        tables = self.route_table_ids if self.bypass_id else []
-        return {table: targets[table] for table in tables if bypass.is_gateway(targets.get(table, ""))}
+        """The working NAT gateway of each listed route table that a bypass has taken."""
+        return {
+            route.table_id: route.target
+            for route in (self.clients.bypassed_routes if self.bypass_id else ())
+            if route.table_id in self.route_table_ids and route.destination == DEFAULT_ROUTE_CIDR
+            if self.clients.has_nat(route)
+        }
+
+    @cached_property
+    def returning_routes(self) -> list[Route]:
+        """The other routes that a bypass has taken, and that this run points to the cluster again."""
+        managed = (DEFAULT_ROUTE_CIDR, NAT64_PREFIX)
+        return [
+            route
+            for route in (self.clients.bypassed_routes if self.bypass_id and not self.owner else ())
+            if route.table_id not in self.route_table_ids or route.destination not in managed
+            if route.destination != NAT64_PREFIX or self.has_nat64
+            if self.wanted.get("end_bypass") or not self.clients.has_nat(route)
+        ]
 
     @property
     def bypassed_table_ids(self) -> list[str]:

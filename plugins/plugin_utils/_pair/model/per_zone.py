@@ -16,7 +16,8 @@ from functools import cached_property
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import DEFAULT_ROUTE_CIDR, default_route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import cidrs, host_vars
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Pair, Slot, is_absent
 
@@ -123,12 +124,22 @@ class PerZonePair(Pair):
 
     @cached_property
     def _unlisted_tables(self) -> dict[str, str]:
-        """The tables that lead to a host although no home lists them, each with an egress IP of that host."""
+        """The tables that depend on the cluster although no home lists them, each with its egress IP."""
         return {
-            table: host if host in homes else homes[0]
-            for table, host in self.route_targets.items()
-            if table not in self.route_table_ids and (homes := self.ring.homes_served_by(host))
+            route.table_id: self.egress_ip_of(route)
+            for route in self.clients.routes
+            if route.table_id not in self.route_table_ids and route.destination == DEFAULT_ROUTE_CIDR
         }
+
+    def egress_ip_of(self, route: Route) -> str:
+        """Return the egress IP that lists the route's table, or else one of the host to which it leads or led."""
+        for name in self.elastic_ip_names:
+            if route.table_id in self.tables_of(name):
+                return name
+        origin = self.clients.origin_of(route)
+        host = next((name_of(each) for each in self.interfaces if each["NetworkInterfaceId"] == origin), "")
+        homes = self.ring.homes_served_by(host) if host in self.host_names else []
+        return host if host in self.elastic_ip_names else next(iter(homes), self.elastic_ip_names[0])
 
     @property
     def required_cidrs(self) -> list[str]:
@@ -188,6 +199,7 @@ class PerZonePair(Pair):
             f"Route table {table} sends 0.0.0.0/0 to {self.route_targets[table]}, but is not one of the cluster's"
             " route tables, so its route does not fail over. Add the table, or change its route."
             for table in self._unlisted_tables
+            if table in self.route_targets
         ]
 
     def ignored_setting_warnings(self) -> list[str]:

@@ -70,8 +70,8 @@ class SharedEniPair(SingleZonePair):
     def immutable_setting_problems(self) -> list[str]:
         return [
             f"The floating ENI {each['NetworkInterfaceId']} has {each['PrivateIpAddress']} in {each['SubnetId']}, and"
-            " neither can be changed: set provision_eni_ip and provision_subnet_id to these, or run the teardown"
-            " first."
+            " neither can be changed: set provision_eni_ip and provision_subnet_id to these. For a second cluster,"
+            " choose another provision_name."
             for each in self.interfaces
             if self.private_ips[0] != each["PrivateIpAddress"] or self.subnet_id not in ("", each["SubnetId"])
         ]

@@ -50,7 +50,7 @@ class SingleZoneEipPair(SingleZonePair, PerZonePair):
     def immutable_setting_problems(self) -> list[str]:
         moved = [
             f"The ENI of {name} is in {each['SubnetId']} and cannot move to {subnet}: restore the cluster's subnets in"
-            " your variables, or run the teardown first."
+            " your variables. For a second cluster, choose another provision_name."
             for name, subnet in self.subnets_of_hosts.items()
             if (each := self._own_interfaces.get(name)) and subnet not in ("", each["SubnetId"])
         ]

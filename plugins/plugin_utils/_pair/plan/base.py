@@ -19,6 +19,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import P
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import HOST_NAME_SUFFIX, name_of
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import impact
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.cutover import Cutover, slot_of
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.outage import Outage
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.cutover import Target, switch
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
     elastic_ips,
@@ -63,6 +64,7 @@ class PairPlan(ABC):
         self.hosts = Hosts(account, user_data, bool(self.wanted["public_addresses"]) and self.reports_public_address)
         self.instances = dict(self.pair.instances)
         self.cutover = Cutover(self.pair)
+        self.outage = Outage(self.pair.clients.cut_off_routes)
         self.warnings: list[str] = []
 
     def steps(self) -> Plan:
@@ -108,7 +110,7 @@ class PairPlan(ABC):
         active: the active node of each egress IP, where known.
         """
         targets = self._targets(active)
-        self.warnings = yield from switch(self.cutover, targets, self.interface_label)
+        self.warnings = yield from switch(self.cutover, targets, self.interface_label, self.outage)
         taken = [each.slot for each in targets if each.name in self.cutover.incoming]
         outgoing = [each for name in self.cutover.listed for each in self.cutover.outgoing(name)]
         # After a failover during the change, the old address is on the standby, where it would block the next one.

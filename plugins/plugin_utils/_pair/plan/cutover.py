@@ -19,6 +19,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
     query,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of, pair_of
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route, all_routes
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.nat64_vpc import prefix_routes
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
     DEFAULT_ROUTE_CIDR,
@@ -27,6 +28,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes i
     target,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.cutover import Cutover
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.extra_routes import format_routes
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.outage import Outage
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Slot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
     elastic_ips,
@@ -46,9 +49,16 @@ class Target(NamedTuple):
     slot: Slot
     tables: Sequence[str]
     nat64_tables: Sequence[str] = ()  # the tables whose NAT64 route is to be set
+    returning: Sequence[Route] = ()  # the other routes that a bypass has taken
+
+    @property
+    def route_keys(self) -> list[tuple[str, str]]:
+        default = [(table, DEFAULT_ROUTE_CIDR) for table in self.tables]
+        nat64 = [(table, NAT64_PREFIX) for table in self.nat64_tables]
+        return [*default, *nat64, *(route.key for route in self.returning)]
 
 
-def switch(cutover: Cutover, targets: Sequence[Target], interface_label: str) -> Plan:
+def switch(cutover: Cutover, targets: Sequence[Target], interface_label: str, outage: Outage) -> Plan:
     """Move the addresses and routes, and return warnings. `interface_label` names their destination.
 
     Clients have no NAT from the move of their address until that of their route, so nothing else happens in between.
@@ -57,10 +67,11 @@ def switch(cutover: Cutover, targets: Sequence[Target], interface_label: str) ->
     yield [step for each in moving for table in each.tables for step in routes.dry_run(table, each.slot.interface_id)]
     warnings = yield from _restrict_previous_clusters(cutover)
     # These clients may still depend on an address that is about to leave the previous NAT.
-    yield from _set_routes(cutover, [each for each in targets if each not in moving], interface_label)
-    yield from concurrently(_move(cutover, each, interface_label) for each in moving)
+    yield from _set_routes(cutover, [each for each in targets if each not in moving], interface_label, outage)
+    yield from concurrently(_move(cutover, each, interface_label, outage) for each in moving)
     yield from _wait_until_visible(cutover, targets)
     yield from _wait_for_nat64_routes(cutover, [table for each in targets for table in each.nat64_tables])
+    yield from _wait_for_returning_routes(cutover, [route for each in targets for route in each.returning])
     return warnings
 
 
@@ -93,19 +104,36 @@ def _wait_for_nat64_routes(cutover: Cutover, tables: Sequence[str]) -> Plan:
         yield query("describe_route_tables", {"route-table-id": tables}, until=is_routed, seconds=VISIBLE_SECONDS)
 
 
-def _move(cutover: Cutover, moving: Target, interface_label: str) -> Plan:
+def _wait_for_returning_routes(cutover: Cutover, returning: Sequence[Route]) -> Plan:
+    """Fail if EC2 does not show these routes. The verification that follows checks only the listed tables."""
+
+    def are_back(response: AwsResponse) -> bool:
+        found = {route.key: route.target for route in all_routes(response["RouteTables"])}
+        return all(found.get(route.key) in cutover.pair.interface_ids for route in returning)
+
+    if returning:
+        tables = {"route-table-id": sorted({route.table_id for route in returning})}
+        awaited = f"{format_routes(route.key for route in returning)} to lead to the cluster"
+        yield query("describe_route_tables", tables, until=are_back, waits_for=awaited, seconds=VISIBLE_SECONDS)
+
+
+def _move(cutover: Cutover, moving: Target, interface_label: str, outage: Outage) -> Plan:
     address = cutover.incoming[moving.name]
     replaced = " and ".join(each["PublicIp"] for each in cutover.outgoing(moving.name))
     where = f"in place of {replaced}" if replaced else f"with {interface_label}"
     step = elastic_ips.associate(f"associate your {address['PublicIp']} {where}", address, *moving.slot, takes=True)
+    outage.begin(route for route in cutover.routes_using(address) if route.key in moving.route_keys)
     if gateway := cutover.gateway_of(address):
         yield from nat_gateways.delete(gateway)
         step = step._replace(awaits=nat_gateways.STILL_HELD_ERRORS)
+    elif cutover.routes_using(address):
+        outage.is_behind_other_instance = True
     yield step
-    yield from _set_routes(cutover, [moving], interface_label)
+    outage.end([route.key for route in outage.routes if route.target == moving.slot.interface_id])
+    yield from _set_routes(cutover, [moving], interface_label, outage)
 
 
-def _set_routes(cutover: Cutover, targets: Sequence[Target], interface_label: str) -> Plan:
+def _set_routes(cutover: Cutover, targets: Sequence[Target], interface_label: str, outage: Outage) -> Plan:
     nat64_routes = prefix_routes(cutover.pair.vpc["tables"])
 
     def describe(cidr: str, table: str) -> str:
@@ -115,7 +143,11 @@ def _set_routes(cutover: Cutover, targets: Sequence[Target], interface_label: st
         name = "the private route table" if is_new else table
         return f"point {cidr} of {name}{f' from {old}' if old else ''} to {interface_label}"
 
-    return concurrently(
+    def take_back(route: Route, interface_id: str) -> Plan:
+        text = f"point {route.destination} of {route.table_id} from {route.target} to {interface_label}"
+        yield routes.alternatives(text, route, NetworkInterfaceId=interface_id)
+
+    listed = [
         set_route(describe(cidr, table), table, NetworkInterfaceId=each.slot.interface_id)
         for each in targets
         for cidr, set_route, tables in (
@@ -123,7 +155,10 @@ def _set_routes(cutover: Cutover, targets: Sequence[Target], interface_label: st
             (NAT64_PREFIX, routes.set_nat64_route, each.nat64_tables),
         )
         for table in tables
-    )
+    ]
+    returning = [take_back(route, each.slot.interface_id) for each in targets for route in each.returning]
+    yield from concurrently([*listed, *returning])
+    outage.end([key for each in targets for key in each.route_keys])
 
 
 def _restrict_previous_clusters(cutover: Cutover) -> Plan:

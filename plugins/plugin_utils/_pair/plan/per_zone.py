@@ -169,7 +169,8 @@ class PerZonePlan(PairPlan):
         tables = [each for each in tables if each not in self.pair.bypassed_table_ids]
         default = [each for each in tables if self.pair.route_targets.get(each) not in accepted]
         nat64 = [each for each in tables if self.pair.nat64_targets.get(each) not in accepted]
-        return Target(name, slot, default, nat64 if self.pair.has_nat64 else [])
+        returning = [route for route in self.pair.returning_routes if self.pair.egress_ip_of(route) == name]
+        return Target(name, slot, default, nat64 if self.pair.has_nat64 else [], returning)
 
     def _active_slot(self, name: str, host: str) -> Slot | None:
         """Return the private IP that carries an egress IP's clients, or None if a start will choose it."""

@@ -91,4 +91,5 @@ class SharedEniPlan(PairPlan):
             Target(name, pair.slots(name).get(pair.name, Slot("", "")), [])
             for name in self.cutover.incoming or [pair.name]
         )
-        return [first._replace(tables=unrouted, nat64_tables=[*filter(pair.lacks_nat64_route, tables)]), *others]
+        nat64_tables = [*filter(pair.lacks_nat64_route, tables)]
+        return [first._replace(tables=unrouted, nat64_tables=nat64_tables, returning=pair.returning_routes), *others]

@@ -33,6 +33,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import terraform
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity, Mismatch
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import locate
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
     alarms,
     autoscaling,
@@ -56,6 +58,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 
 TRIAL_TAG = "evernat:trial"  # marks the resources that the trial role creates
 RETRY_HINT = "Fix this and run teardown again. It removes the remaining resources, Elastic IPs last."
+UNREADABLE_MESSAGE = "{} could not be inspected, and nothing was changed: {}"
 BYPASS_NOTE = "The NAT gateway {} of a bypass stays. Once no route uses it, the playbook finish_bypass deletes it."
 # The resource modules, in the order in which their resources are removed after the instances.
 REMOVAL_ORDER = (
@@ -80,8 +83,12 @@ def run(
     check_mode: bool,
     report: Callable[[str], None] = lambda text: None,
 ) -> dict[str, Any]:
-    """Remove the cluster and return the result of nat_pair_removal, or raise Failure. `report` shows the progress."""
+    """Remove the cluster and return the result of nat_pair_removal, or raise Failure. `report` shows the progress.
+
+    options: those of the module, and under "place" the provision role's variables that say where the cluster is.
+    """
     name = options["name"]
+    cluster = None if options["only_trial"] else _identify({**options.get("place", {}), "name": name}, apis)
     try:
         found = discover(options, apis)
         refusal = terraform.removal_refusal(name, found.terraform)
@@ -89,14 +96,15 @@ def run(
             raise Failure(refusal)
         steps = [*terminate_hosts(found), *remove_rest(found, found)]
         problems = [*blockers(found), *_missing_permissions(apis["ec2"], steps)]
-        bypass_gateways = [] if options["only_trial"] else _bypass_gateways(apis["ec2"], name)
-        searched = {} if steps or options["only_trial"] else {"searched": _location(apis)}
+        bypass_gateways = _bypass_gateways(apis["ec2"], cluster) if cluster else []
     except (ApiError, Refused) as error:
-        raise Failure(f"{name} could not be inspected, and nothing was changed: {error}") from error
+        raise Failure(UNREADABLE_MESSAGE.format(name, error)) from error
     if problems:
         raise Failure(f"Nothing of {name} was removed: {'; '.join(problems)}.")
     notes = [*terraform.removal_notes(name, found.terraform), *map(BYPASS_NOTE.format, bypass_gateways)]
-    result = {"changed": bool(steps), "goes": summarize(found), **({"notes": notes} if notes else {}), **searched}
+    result = {"changed": bool(steps), "goes": summarize(found), **({"notes": notes} if notes else {})}
+    if cluster:
+        result.update({"cluster": str(cluster)} if steps else {"searched": cluster.account_and_region})
     if not check_mode:
         _remove(found, options, apis, report)
     return result
@@ -108,11 +116,18 @@ def run(
 def terminate_hosts(found: TeardownScope) -> list[Step]:
     """Return the steps that terminate the hosts. Permissions are revoked first, so the last host cannot take over.
 
-    Before that, the alarms are deleted, so that they do not fire.
+    Before that, the alarms are deleted, so that they do not fire. The addresses to keep lose the cluster's tag, so that
+    a later run with other settings cannot release them.
     """
     revocations = iam_role.revoke_permissions(found) if found.live_instances() else ()
     silenced = alarms.delete(found.of(ALARMS_KEY))
-    return [*silenced, *revocations, *autoscaling.suspend_launches(found), *instances.terminate(found)]
+    return [
+        *elastic_ips.keep_listed(found),
+        *silenced,
+        *revocations,
+        *autoscaling.suspend_launches(found),
+        *instances.terminate(found),
+    ]
 
 
 def remove_rest(found: TeardownScope, before: TeardownScope) -> list[Step]:
@@ -171,6 +186,16 @@ def _untagged_addresses(found: TeardownScope) -> set[str]:
 
 
 # --- discovery
+
+
+def _identify(wanted: Mapping[str, Any], apis: Mapping[str, Any]) -> Identity:
+    try:
+        cluster: Identity = execute(locate.site_cluster(wanted, apis["ec2"].region()), apis)[1]
+    except Mismatch as error:
+        raise Failure(str(error)) from error
+    except (ApiError, Refused) as error:
+        raise Failure(UNREADABLE_MESSAGE.format(wanted["name"], error)) from error
+    return cluster
 
 
 def discover(options: Mapping[str, Any], apis: Mapping[str, Any]) -> TeardownScope:
@@ -254,22 +279,18 @@ def _reverse_names(ec2: Ec2, allocation_ids: list[str]) -> dict[str, str]:
 
 
 def _unknown_addresses(ec2: Ec2, entries: list[str]) -> list[str]:
-    addresses = ec2.list_all("describe_addresses", "Addresses", {"domain": "vpc"}) if entries else []
+    addresses = ec2.list_all("describe_addresses", "Addresses", {}) if entries else []
     return elastic_ips.unknown(entries, addresses)
 
 
-def _bypass_gateways(ec2: Ec2, name: str) -> list[str]:
+def _bypass_gateways(ec2: Ec2, cluster: Identity) -> list[str]:
     try:
         tagged = ec2.list_all("describe_nat_gateways", "NatGateways", {"tag-key": GATEWAY_TAG})
     except ApiError as error:
         if error.code != UNAUTHORIZED_CODE:  # the removal itself does not need this permission
             raise
         return []
-    return [gateways.describe(each) for each in gateways.created_by_bypass(tagged, name)]
-
-
-def _location(apis: Mapping[str, Any]) -> str:
-    return f"{apis['ec2'].region()} of account {apis['sts'].request('get_caller_identity')['Account']}"
+    return [gateways.describe(each) for each in gateways.created_by_bypass(tagged, cluster.name, cluster.vpc_id)]
 
 
 def _iam_resources(iam: Iam, name: str, pair: str) -> dict[str, AwsObject]:

@@ -20,13 +20,12 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
     concurrently,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of, tags_of
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import nat64_vpc, routes
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.bypass import TAG as BYPASS_TAG
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import bypass, routes
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.bypass import Route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.cutover import slot_of
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import bypass
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import reroute
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import elastic_ips, nat_gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import routes as route_steps
 
@@ -39,9 +38,12 @@ class ToGateways:
     def __init__(self, pair: Pair, new_id: str) -> None:
         self.pair = pair
         self.id = pair.bypass_id or new_id
-        self.names = [name for name in pair.elastic_ip_names if pair.tables_of(name)]
+        self.rerouting = reroute.Rerouting(pair.clients)
+        self.routes: dict[str, list[Route]] = {}
+        for route in pair.clients.routes if pair.interfaces else ():
+            self.routes.setdefault(pair.egress_ip_of(route), []).append(route)
+        self.names = [name for name in pair.elastic_ip_names if name in self.routes]
         self.gateways = {name: self._existing_gateway(name) for name in self.names}
-        self._failures: list[str] = []
 
     def _existing_gateway(self, name: str) -> AwsObject:
         address = self.pair.elastic_ip(name)
@@ -53,90 +55,116 @@ class ToGateways:
 
     def problems(self) -> Iterator[str]:
         pair = self.pair
-        if not (pair.interfaces and self.names):
-            yield f"There is no cluster {pair.name} with client route tables in {pair.found['region']}."
+        if not self.names:
+            yield f"There is no cluster {pair.name} with client routes in {pair.found['region']}."
             return
         for entry in elastic_ips.unknown(pair.wanted["elastic_ips"], pair.found["addresses"]):
             yield f"There is no Elastic IP {entry} (provision_elastic_ips) in {pair.found['region']}."
         for name in self.names:
-            address, gateway = pair.elastic_ip(name), self.gateways[name]
-            if not address:
-                yield f"{name} has no egress IP. If it is your own, list it in provision_elastic_ips."
-            elif gateway.get("State") == gateways.DELETING:
-                yield f"{gateway['NatGatewayId']} still has {address['PublicIp']}. Wait until it is deleted."
-            elif not gateway and (holder := slot_of(address).interface_id) not in ("", *pair.interface_ids):
-                yield f"{address['PublicIp']} is associated with {holder}, outside the cluster. Disassociate it there."
+            yield from self._address_problems(name)
+            yield from self._subnet_problems(self.gateways[name].get("SubnetId") or self._subnet_of(name))
+
+    def _address_problems(self, name: str) -> Iterator[str]:
+        address, gateway = self.pair.elastic_ip(name), self.gateways[name]
+        if not address:
+            yield f"{name} has no egress IP. If it is your own, list it in provision_elastic_ips."
+        elif gateway.get("State") == gateways.DELETING:
+            yield f"{gateway['NatGatewayId']} still has {address['PublicIp']}. Wait until it is deleted."
+        elif not gateway and (holder := slot_of(address).interface_id) not in ("", *self.pair.interface_ids):
+            yield f"{address['PublicIp']} is associated with {holder}, outside the cluster. Disassociate it there."
+
+    def _subnet_problems(self, subnet_id: str) -> Iterator[str]:
+        clients = self.pair.clients
+        table = routes.table_of(subnet_id, clients.tables)
+        if table and (problem := routes.internet_route_problem(table["Routes"])):
+            yield f"A NAT gateway would not work in {subnet_id}, whose route table {problem}. Fix that route first."
+        if cut_off := clients.without_return_route({"SubnetId": subnet_id}):
+            yield (
+                f"A NAT gateway in {subnet_id} would have no route back to the clients {', '.join(cut_off)}. Add the"
+                " route to their transit gateway first."
+            )
 
     def dry_run(self) -> Plan:
         """Fail if a call that follows the disassociation would be denied."""
         calls = [self._create(name) for name in self.names if not self.gateways[name]]
+        tables = dict.fromkeys(route.table_id for route in self.pair.clients.routes)
         yield [
             *(
                 Step("", "ec2", each.operation, {**each.parameters, "DryRun": True}, ["DryRunOperation"])
                 for each in calls
             ),
-            *(
-                step
-                for table in self.pair.route_table_ids
-                for step in route_steps.dry_run(table, self.pair.interface_ids[0])
-            ),
+            *(step for table in tables for step in route_steps.dry_run(table, self.pair.interface_ids[0])),
         ]
 
     def steps(self) -> Plan:
         pair = self.pair
-        if has_routes := any(self._routes(name) for name in self.names):
-            marked = [*pair.interface_ids, *(pair.elastic_ip(name)["AllocationId"] for name in self.names)]
-            if error := (yield from bypass.mark(marked, self.id)):
-                raise Refused(f"The cluster could not be tagged as bypassed, and nothing was changed: {error}")
-        yield from concurrently(self._move_address(name) for name in self.names)
-        ready = [name for name in self.names if self.gateways[name]]
-        yield from bypass.set_routes(
-            pair.vpc_id, {each: self.gateways[name] for name in ready for each in self._routes(name)}
-        )
-        if self._failures:
-            raise Refused(" ".join(self._failures))
         addresses = [pair.elastic_ip(name) for name in self.names]
-        yield bypass.unmark([each["AllocationId"] for each in addresses if has_routes or BYPASS_TAG in tags_of(each)])
+        if has_routes := any(self._routes_to_move(name) for name in self.names):
+            if error := (yield from reroute.mark([*pair.interfaces, *addresses], self.id)):
+                raise Refused(f"The cluster could not be tagged as bypassed, and nothing was changed: {error}")
+            yield from reroute.record(pair.clients)  # only a later bypass needs this, so an error does not matter
+        yield from concurrently(self._create_gateway(name) for name in self.names if not self.gateways[name])
+        yield from self._move_routes()
+        yield from self.rerouting.confirm()
+        if self.rerouting.errors and not self.rerouting.outage.routes:
+            has_left = any(each.get("State") == gateways.AVAILABLE for each in self.gateways.values())
+            self.rerouting.errors.append(f"Repeat the command{'' if has_left else ', or run finish_bypass to stay'}.")
+        self.rerouting.raise_errors()
+        yield reroute.unmark([each for each in addresses if has_routes or bypass.TAG in tags_of(each)])
 
-    def _routes(self, name: str) -> list[Route]:
-        """Return the routes of an egress IP's clients that do not lead to its gateway yet."""
-        pair, found = self.pair, []
-        for table in pair.vpc["tables"]:
-            table_id, default = table["RouteTableId"], routes.default_route_target(table["Routes"])
-            nat64 = routes.target(nat64_vpc.prefix_routes([table]).get(table_id, {}))
-            if table_id in pair.tables_of(name):
-                found.append(Route(table_id, routes.DEFAULT_ROUTE_CIDR, default))
-                found += [Route(table_id, routes.NAT64_PREFIX, nat64)] if pair.has_nat64 else []
-        return [each for each in found if not each.target or each.target != self.gateways[name].get("NatGatewayId")]
+    def _routes_to_move(self, name: str) -> list[Route]:
+        return [route for route in self.routes[name] if not gateways.leads_to(route, self.gateways[name])]
+
+    def _routes_behind(self, address: AwsObject) -> list[Route]:
+        """Return the routes to the ENI that has an address."""
+        return [route for route in self.pair.clients.routes_to_cluster if route.target == slot_of(address).interface_id]
 
     def _create(self, name: str) -> Step:
         address, subnet = self.pair.elastic_ip(name), self._subnet_of(name)
         text = f"create a NAT gateway with {address['PublicIp']} in {subnet}, which takes a few minutes"
         return nat_gateways.create(text, subnet, address["AllocationId"], {**self.pair.wanted["tags"], "Name": name})
 
-    def _move_address(self, name: str) -> Plan:
-        """Give an egress IP to a new gateway. If that fails, return it to the cluster."""
-        address, gateway, error = self.pair.elastic_ip(name), self.gateways[name], ""
-        if not gateway:
-            if address.get("AssociationId"):
-                yield elastic_ips.disassociate(f"take {address['PublicIp']} from the cluster", address)
-                yield nat_gateways.wait_until_free([address["AllocationId"]])
-            response = yield self._create(name)._replace(tolerates=[ANY_ERROR])
-            error = response.get("refused", "")
-            gateway = response.get("NatGateway", {"NatGatewayId": "", "SubnetId": self._subnet_of(name)})
-        if gateway.get("State") == gateways.PENDING:
-            seen = yield from nat_gateways.wait_until_created([gateway["NatGatewayId"]])
-            gateway = next(iter(seen), gateway)
-            error = nat_gateways.describe_failure(gateway) if seen and gateway["State"] != gateways.AVAILABLE else ""
-        self.gateways[name] = {} if error else gateway
-        if error:
-            outcome = yield from self._give_back(address)
-            self._failures.append(f"{address['PublicIp']} has no gateway: {error.rstrip('.')}. {outcome}")
+    def _create_gateway(self, name: str) -> Plan:
+        """Take an egress IP from the cluster, and request a gateway with it."""
+        address = self.pair.elastic_ip(name)
+        if address.get("AssociationId"):
+            self.rerouting.outage.begin(route for route in self._routes_behind(address) if route in self.routes[name])
+            yield elastic_ips.disassociate(f"take {address['PublicIp']} from the cluster", address)
+            yield nat_gateways.wait_until_free([address["AllocationId"]])
+        response = yield self._create(name)._replace(tolerates=[ANY_ERROR])
+        if "refused" in response:
+            yield from self._give_back(name, response["refused"])
+        else:
+            self.gateways[name] = response.get("NatGateway") or nat_gateways.previewed(self._subnet_of(name), address)
 
-    def _give_back(self, address: AwsObject) -> Plan:
+    def _move_routes(self) -> Plan:
+        """Finish each egress IP as soon as its gateway is no longer pending, so that a slow AZ delays no other."""
+        waiting = [name for name in self.names if self.gateways[name]]
+        while waiting:
+            done = [name for name in waiting if not nat_gateways.is_pending(self.gateways[name])]
+            if not done:
+                pending = [self.gateways[name] for name in waiting]
+                updated = yield from nat_gateways.wait_for_next(pending, nat_gateways.WAIT_SECONDS)
+                self.gateways.update(zip(waiting, updated))
+                done = waiting if updated == pending else []
+            yield from concurrently(map(self._finish, done))
+            waiting = [name for name in waiting if name not in done]
+
+    def _finish(self, name: str) -> Plan:
+        gateway = self.gateways[name]
+        if gateway["State"] == gateways.AVAILABLE:
+            yield from self.rerouting.write(dict.fromkeys(self._routes_to_move(name), gateway))
+        else:
+            yield from self._give_back(name, nat_gateways.describe_failure(gateway))
+
+    def _give_back(self, name: str, error: str) -> Plan:
+        """Note that an egress IP has got no gateway, and return it to the cluster if it is free."""
+        address = self.pair.elastic_ip(name)
+        message = f"{address['PublicIp']} has no gateway: {error.rstrip('.')}."
         slot = slot_of(address)
         if slot.interface_id in self.pair.interface_ids:
             step = elastic_ips.associate(f"return {address['PublicIp']} to the cluster", address, *slot)
             if "refused" not in (yield step._replace(tolerates=[ANY_ERROR])):
-                return "The address is back on the cluster. Repeat this, or run finish_bypass to stay."
-        return "Its clients may have no NAT: repeat this at once, or run the playbook evernat.aws.bypass."
+                self.rerouting.outage.end([route.key for route in self._routes_behind(address)])
+                message += " The address is back on the cluster."
+        self.rerouting.errors.append(message)

@@ -189,11 +189,15 @@ def has_quota_for_hosts(account: Account) -> bool:
 # --- teardown
 
 
+def keep_listed(found: TeardownScope) -> Iterator[Step]:
+    """Untag the Elastic IPs that the user has listed."""
+    yield from (_untag_step(found, each) for each in found.of("Addresses") if _is_listed(found, each))
+
+
 def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
-    """Release or untag the Elastic IPs. Teardown does this last, because a release cannot be undone."""
+    """Release the Elastic IPs, or untag those in use elsewhere. This comes last: a release cannot be undone."""
     released, kept = to_release(found, before)
-    tags = [{"Key": tag, "Value": found.name} for tag in found.tags]
-    yield from (ec2("delete_tags", Resources=[each["AllocationId"]], Tags=tags) for each in kept)
+    yield from (_untag_step(found, each) for each in kept if not _is_listed(found, each))
     yield from (ec2("release_address", **release_parameters(each)) for each in released)
 
 
@@ -203,9 +207,18 @@ def to_release(found: TeardownScope, before: TeardownScope) -> tuple[list[AwsObj
     kept: list[AwsObject] = []
     own = before.interface_ids() | _primary_interface_ids(before) | {None, ""}
     for address in found.of("Addresses"):
-        is_users = {address["PublicIp"], address["AllocationId"]} & set(found.users_addresses)
-        (kept if is_users or address.get("NetworkInterfaceId") not in own else released).append(address)
+        is_kept = _is_listed(found, address) or address.get("NetworkInterfaceId") not in own
+        (kept if is_kept else released).append(address)
     return released, kept
+
+
+def _is_listed(found: TeardownScope, address: AwsObject) -> bool:
+    return address["PublicIp"] in found.users_addresses or address["AllocationId"] in found.users_addresses
+
+
+def _untag_step(found: TeardownScope, address: AwsObject) -> Step:
+    tags = [{"Key": tag, "Value": found.name} for tag in found.tags]
+    return ec2("delete_tags", Resources=[address["AllocationId"]], Tags=tags)
 
 
 def egress_ips_to_release(found: TeardownScope) -> list[str]:

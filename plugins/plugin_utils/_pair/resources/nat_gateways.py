@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import AwsResponse, Plan, Step, query
@@ -14,7 +14,9 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gat
 
 AwsObject = Mapping[str, Any]
 FREE_SECONDS = 20.0  # for EC2 to show a new or disassociated Elastic IP
+CREATE_SECONDS = 30.0  # for the call, which the other AZs wait for
 WAIT_SECONDS = 600.0  # for a gateway to be created or deleted, which usually takes one or two minutes
+NEW_ADDRESS_ERRORS = ("InvalidElasticIpID.NotFound", "InvalidAllocationID.NotFound")  # EC2 is eventually consistent
 # After a gateway's deletion, EC2 may briefly treat its Elastic IP as still in use.
 STILL_HELD_ERRORS = ("AuthFailure", "InvalidIPAddress.InUse", "Resource.AlreadyAssociated")
 
@@ -32,19 +34,32 @@ def wait_until_free(allocation_ids: Collection[str]) -> list[Step]:
 def create(text: str, subnet_id: str, allocation_id: str, tags: Mapping[str, str]) -> Step:
     place = {"SubnetId": subnet_id, "AllocationId": allocation_id}
     parameters = {**place, "TagSpecifications": tag_specifications(tags, "natgateway")}
-    return Step(text, "ec2", "create_nat_gateway", parameters)
+    return Step(text, "ec2", "create_nat_gateway", parameters, awaits=NEW_ADDRESS_ERRORS, seconds=CREATE_SECONDS)
 
 
-def wait_until_created(gateway_ids: Collection[str], seconds: float = WAIT_SECONDS, one_suffices: bool = False) -> Plan:
-    """Wait until none of the gateways is pending, and return them. After a timeout, some are still pending."""
+def previewed(subnet_id: str, address: AwsObject) -> AwsObject:
+    """Return a stand-in for the gateway that a run in check mode would create."""
+    return {"NatGatewayId": "", "SubnetId": subnet_id, "State": gateways.AVAILABLE, "NatGatewayAddresses": [address]}
 
-    def is_done(response: AwsResponse) -> bool:
-        states = [each["State"] for each in response["NatGateways"]]
-        is_complete = len(states) == len(gateway_ids) and gateways.PENDING not in states
-        return is_complete or (one_suffices and gateways.AVAILABLE in states)
 
-    response = yield query("describe_nat_gateways", {"nat-gateway-id": [*gateway_ids]}, until=is_done, seconds=seconds)
-    return response.get("NatGateways", [])
+def is_pending(gateway: AwsObject) -> bool:
+    return bool(gateway["State"] == gateways.PENDING)
+
+
+def wait_for_next(candidates: Sequence[AwsObject], seconds: float) -> Plan:
+    """Wait until one of the pending gateways is available or has failed. Return all, unchanged after a timeout."""
+    pending_ids = [each["NatGatewayId"] for each in candidates if is_pending(each)]
+    if not pending_ids:
+        return candidates
+
+    def settled(response: AwsResponse) -> dict[str, AwsObject]:
+        return {each["NatGatewayId"]: each for each in response["NatGateways"] if not is_pending(each)}
+
+    filters = {"nat-gateway-id": pending_ids}
+    response = yield query("describe_nat_gateways", filters, until=lambda each: bool(settled(each)), seconds=seconds)
+    if not response:  # a preview gets no response
+        return [{**each, "State": gateways.AVAILABLE} if is_pending(each) else each for each in candidates]
+    return [settled(response).get(each["NatGatewayId"], each) for each in candidates]
 
 
 def describe_failure(gateway: AwsObject) -> str:

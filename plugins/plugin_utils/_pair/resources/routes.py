@@ -9,11 +9,13 @@ Provisioning, its preflight checks and teardown use it. PRIVATE to the collectio
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import tags_of
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.nat64_vpc import prefix_routes
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
     DEFAULT_ROUTE_CIDR,
@@ -31,6 +33,7 @@ TARGET_KEYS = (
     "NetworkInterfaceId", "NatGatewayId", "TransitGatewayId", "GatewayId", "VpcPeeringConnectionId", "LocalGatewayId",
     "CarrierGatewayId", "CoreNetworkArn",
 )  # fmt: skip
+EXISTS_CODE = "RouteAlreadyExists"
 NAT64_DESTINATION = {"DestinationIpv6CidrBlock": NAT64_PREFIX}
 
 
@@ -43,14 +46,26 @@ def set_nat64_route(label: str, table_id: str, **target: str) -> Plan:
     return _set_route(label, {"RouteTableId": table_id, **NAT64_DESTINATION, **target})
 
 
-def set_route(label: str, table_id: str, destination: str, exists: bool, **target: str) -> Plan:
-    """Replace the default or NAT64 route, or create it. One that `exists` needs a single call."""
-    key = NAT64_DESTINATION if destination == NAT64_PREFIX else {"DestinationCidrBlock": destination}
-    route = {"RouteTableId": table_id, **key, **target}
-    if exists:
-        yield Step(label, "ec2", "replace_route", route)
-    else:
-        yield from _set_route(label, route)
+def alternatives(label: str, route: Route, **target: str) -> list[Step]:
+    """Return the steps that give a route a new target. The second is needed if the first fails with EXISTS_CODE."""
+    parameters = {"RouteTableId": route.table_id, _destination_key(route.destination): route.destination, **target}
+    operations = ["replace_route"] if route.target else ["create_route", "replace_route"]
+    return [Step(label, "ec2", operation, parameters) for operation in operations]
+
+
+def replace_command(route: Route, interface_id: str, region: str) -> str:
+    """Return the AWS CLI command that points a route to an ENI."""
+    option = re.sub("(?=[A-Z])", "-", _destination_key(route.destination)).lower()
+    return (
+        f"aws ec2 replace-route --region {region} --route-table-id {route.table_id} -{option} {route.destination}"
+        f" --network-interface-id {interface_id}"
+    )
+
+
+def _destination_key(destination: str) -> str:
+    if destination.startswith("pl-"):
+        return "DestinationPrefixListId"
+    return "DestinationIpv6CidrBlock" if ":" in destination else "DestinationCidrBlock"
 
 
 def delete_nat64_route(table_id: str) -> Step:
@@ -59,7 +74,7 @@ def delete_nat64_route(table_id: str) -> Step:
 
 
 def _set_route(label: str, route: Mapping[str, str]) -> Plan:
-    response = yield Step(label, "ec2", "create_route", route, tolerates=["RouteAlreadyExists"])
+    response = yield Step(label, "ec2", "create_route", route, tolerates=[EXISTS_CODE])
     if response.get("code"):
         yield Step(label, "ec2", "replace_route", route)
 
@@ -67,7 +82,7 @@ def _set_route(label: str, route: Mapping[str, str]) -> Plan:
 def dry_run(table_id: str, interface_id: str) -> list[Step]:
     """Return steps that fail if set_default_route() would be denied."""
     route = {"RouteTableId": table_id, "DestinationCidrBlock": DEFAULT_ROUTE_CIDR, "NetworkInterfaceId": interface_id}
-    allowed = ["DryRunOperation", "RouteAlreadyExists", "InvalidParameterValue"]
+    allowed = ["DryRunOperation", EXISTS_CODE, "InvalidParameterValue"]
     return [Step("", "ec2", each, {**route, "DryRun": True}, allowed) for each in ("create_route", "replace_route")]
 
 
