@@ -70,6 +70,7 @@ def prepare() -> None:
     for part in parts:
         part.apply()
     _remember_methods()
+    _remember_services()
     _patched = True
 
 
@@ -78,6 +79,14 @@ def _remember_methods() -> None:
     from moto.core import responses
 
     patching.replace(responses, "method_names_from_class", functools.cache(responses.method_names_from_class))
+
+
+def _remember_services() -> None:
+    """moto lists its own directory for each call."""
+    from moto import backends
+
+    services = [*backends.list_of_moto_modules()]
+    patching.replace(backends, "list_of_moto_modules", lambda: services)
 
 
 def reset() -> None:

@@ -9,14 +9,14 @@ from typing import Any
 
 import pytest
 
-from lab.account import make_account
+from lab.account import make_account, make_subnet
 from lab.aws import Aws, AwsSettings
 from lab.hosts.wait import wait_until
 from tests.support.snapshots.calls import Account
 from tests.support.snapshots.migration import DEFAULT, Migration
 from tests.support.snapshots.pairs import KEY, instance, lead_to_home
 
-NAT64 = "64:ff9b::/96"
+NAT64, SPOKES = "64:ff9b::/96", "172.16.0.0/12"
 TOPOLOGIES = (
     "elastic_ip",
     *(pytest.param(each, marks=pytest.mark.slow) for each in ("floating_eni", "standby_elsewhere", "three_zones")),
@@ -89,6 +89,30 @@ class Gateways(Migration):
         for table in tables:
             self.ec2.create_route(RouteTableId=table, NatGatewayId=made["NatGatewayId"], **DEFAULT)
         return made["NatGatewayId"]
+
+    def delete_gateway(self, gateway_id: str) -> None:
+        self.ec2.delete_nat_gateway(NatGatewayId=gateway_id)
+        self.wait_for_gateways()
+
+    def add_table(self, destination: str = "0.0.0.0/0", **target: str) -> str:
+        """Create a subnet and a route table that the cluster's variables do not list."""
+        cidr = f"10.0.{50 + len(self.tables)}.0/24"
+        table = make_subnet(self.ec2, self.vpc.vpc_id, cidr, self.aws.settings.zone)[1]
+        self.ec2.create_route(RouteTableId=table, DestinationCidrBlock=destination, **target)
+        self.tables = [*self.tables, table]
+        return table
+
+    def add_spokes(self, *zones: int, destination: str = SPOKES) -> None:
+        """Give these public subnets a route back to networks behind a transit gateway."""
+        transit = self.ec2.create_transit_gateway()["TransitGateway"]["TransitGatewayId"]
+        for zone in zones:
+            table = self.aws.snapshot().subnets[self.subnets[zone]].route_table_id
+            self.ec2.create_route(RouteTableId=table, DestinationCidrBlock=destination, TransitGatewayId=transit)
+
+    def zones_in_use(self) -> list[int]:
+        """Return the number of the AZ in which each table's gateway is."""
+        found = self.gateways()
+        return [self.subnets.index(found[each]["SubnetId"]) for each in self.targets()]
 
     def wait_for_gateways(self) -> None:
         def are_available() -> bool:

@@ -63,17 +63,23 @@ class Cutover:
     def incoming(self) -> dict[str, JsonObject]:
         """The listed Elastic IPs that are in use outside the cluster, replace another one, or were freed late.
 
-        They include the cluster's own addresses that an unfinished move to NAT gateways has left free.
+        They include the cluster's own addresses that its active nodes would leave free.
         """
         pair = self.pair
-        own = {name: pair.elastic_ip(name) for name in self._started if pair.bypass_id}
-        left_free = {name: each for name, each in own.items() if each and not each.get("NetworkInterfaceId")}
+        left_free = {name: each for name, each in self._left_free.items() if name in self._started}
         return left_free | {
             name: each
             for name, each in self.listed.items()
             if each.get("NetworkInterfaceId") not in pair.interface_ids
             and (each.get("NetworkInterfaceId") or self.outgoing(name) or name in self._started)
         }
+
+    @cached_property
+    def _left_free(self) -> dict[str, JsonObject]:
+        """The egress IPs that an unfinished move to NAT gateways has taken from the cluster."""
+        pair = self.pair
+        own = {name: pair.elastic_ip(name) for name in pair.elastic_ip_names if pair.bypass_id}
+        return {name: each for name, each in own.items() if each and not each.get("NetworkInterfaceId")}
 
     @cached_property
     def tables(self) -> list[str]:
@@ -114,7 +120,8 @@ class Cutover:
             for table in pair.tables_of(name)
         ]
         tables = [table for table in self.unrouted if table in (*self.tables, *new)]
-        return [*(each["AllocationId"] for each in self.incoming.values()), *tables]
+        addresses = {**self._left_free, **self.incoming}
+        return [*(each["AllocationId"] for each in addresses.values()), *tables]
 
     @cached_property
     def previous_interfaces(self) -> list[JsonObject]:

@@ -69,7 +69,8 @@ def blackhole_warnings(tables: Collection[AwsObject], client_table_ids: Collecti
 
 
 def format_tables(found: Iterable[dependents.Route]) -> str:
-    return " and ".join(dict.fromkeys(route.table_id for route in found))
+    *others, last = dict.fromkeys(route.table_id for route in found)
+    return f"{', '.join(others)} and {last}" if others else last
 
 
 def format_routes(found: Iterable[tuple[str, str]]) -> str:

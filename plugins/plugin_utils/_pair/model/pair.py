@@ -217,7 +217,7 @@ class Pair(ABC):
         ]
         warned = [*reachability["warned"], *extra_routes.blackhole_warnings(self.vpc["tables"], self.route_table_ids)]
         troubles = [*self.missing_resource_problems(), *(each["text"] for each in pair["troubles"]), *refused]
-        troubles += self._unserved_subnets()
+        troubles += [*self._unserved_subnets(), *self._broken_bypass()]
         return troubles or self._unverifiable(), [*warned, *self.route_warnings(), *self.bypass_warnings()]
 
     @cached_property
@@ -439,6 +439,12 @@ class Pair(ABC):
     def bypassed_table_ids(self) -> list[str]:
         """The client route tables that this run leaves with their gateways."""
         return [] if self.wanted.get("end_bypass") else [*self.bypass_gateways]
+
+    def _broken_bypass(self) -> list[str]:
+        """Report the bypassed routes that have lost their gateway, and that no check of a listed table covers."""
+        broken = [route.key for route in self.returning_routes if not self.clients.has_nat(route)]
+        message = f"the bypass's NAT gateway for {extra_routes.format_routes(broken)} is gone: run the playbook site"
+        return [message] if broken else []
 
     def bypass_warnings(self) -> list[str]:
         if not self.bypass_id or (self.bypass_gateways and not self.bypassed_table_ids):
