@@ -46,15 +46,16 @@ def section_of(readme: str, heading: str) -> str:
     return readme.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
 
 
-def blocks_of(section: str) -> list[list[str]]:
-    """The commands, block by block."""
-    return [block.strip().splitlines() for block in re.findall(r"^```\n(.*?)^```$", section, re.MULTILINE | re.DOTALL)]
+def blocks_of(section: str) -> list[str]:
+    """Return the code blocks as printed."""
+    return [block.strip() for block in re.findall(r"^```\n(.*?)^```$", section, re.MULTILINE | re.DOTALL)]
 
 
 SECTION = section_of((ROOT / "README.md").read_text(), "Deploy with Ansible")
 PREPARE, SITE = blocks_of(SECTION)
-COPY = PREPARE[-1]
-PLAY = [*SITE, *re.findall(r"^\| `(ansible-playbook [^`]+)` \|", SECTION, re.MULTILINE)]
+COPY = PREPARE.splitlines()[-1].strip()
+(ACTIVATE,) = re.findall(r"\. \S+/activate", PREPARE)
+PLAY = [SITE, *re.findall(r"^\| `(ansible-playbook [^`]+)` \|", SECTION, re.MULTILINE)]
 (EXAMPLE,) = re.findall(r"(\w+)\.example\.yml", COPY)
 
 
@@ -66,8 +67,8 @@ class Controller:
     lab: Lab
 
     def type(self, *lines: str) -> str:
-        """Run lines in a shell that begins in the clone; returns what they printed. Each must succeed."""
-        script = "\n".join(["set -e", "cd evernat.aws", *lines])
+        """Run commands in a shell that begins in the clone, and return their output. Each must succeed."""
+        script = " &&\n".join(["cd evernat.aws", *lines])
         done = self.host.run(["runuser", "--login", "admin", "--command", script], timeout=LIMIT)
         assert done.returncode == 0, f"{lines[-1]}\n{done.stdout[-3000:]}\n{done.stderr[-1000:]}"
         return done.stdout
@@ -103,7 +104,7 @@ def snapshot(folder: Path) -> Path:
 
 def wheels(release: str, folder: Path) -> Path:
     """What `pip install` of the README fetches, for that release's Python."""
-    (names,) = [line.split()[2:] for line in PREPARE if line.startswith("pip install ")]
+    (names,) = [found.split() for found in re.findall(r"pip install (.+) &&", PREPARE)]
     target = ["--only-binary=:all:", f"--python-version={PYTHONS[release]}", f"--dest={folder}"]
     subprocess.run([sys.executable, "-m", "pip", "download", "--quiet", *target, *names], check=True, timeout=300)
     return folder
@@ -186,38 +187,35 @@ def elastic_ips(lab: Lab) -> set[str]:
 
 
 def test_the_readme_leads_to_a_pair_and_back(controller: Controller) -> None:
-    for number, line in enumerate(PREPARE):
-        controller.type(*[earlier for earlier in PREPARE[:number] if "activate" in earlier], line)
-    (begin,) = [line for line in PREPARE if "activate" in line]
+    controller.type(PREPARE)
     controller.type(controller.fill_in("pair.yml"))
 
     names = [name for line in PLAY for name in re.findall(r"evernat\.aws\.(\w+)", line)]
     assert names == ["site", "verify", "switchover", "upgrade", "teardown"]
     for name, line in zip(names, PLAY):
-        changed = changed_in(controller.type(begin, line))
+        changed = changed_in(controller.type(ACTIVATE, line))
         if name == "site":
             assert seen_address(controller.lab, controller.lab.account.zones[0].client) in elastic_ips(controller.lab)
         if name in ("site", "teardown"):
             assert changed > 0, line
-            assert changed_in(controller.type(begin, line)) == 0, line
+            assert changed_in(controller.type(ACTIVATE, line)) == 0, line
         if name == "site":
             installed = "cd ~/.ansible/collections/ansible_collections/evernat/aws"
-            found = controller.type(begin, f"{installed}; ansible -i {INVENTORY} evernat_nat -m ping")
+            found = controller.type(ACTIVATE, f"{installed} && ansible -i {INVENTORY} evernat_nat -m ping")
             assert found.count("SUCCESS") == 2, found
 
 
 def test_the_other_kind_of_pair(controller: Controller) -> None:
-    (begin,) = [line for line in PREPARE if "activate" in line]
     copy = COPY.replace(f"{EXAMPLE}.example.yml", "zones.example.yml")
     controller.type(copy, controller.fill_in("pair.yml"))
-    controller.type(begin, *SITE)
+    controller.type(ACTIVATE, SITE)
     seen = {seen_address(controller.lab, zone.client) for zone in controller.lab.account.zones}
     assert len(seen) == 2
     assert seen <= elastic_ips(controller.lab)
-    controller.type(begin, PLAY[-1])
+    controller.type(ACTIVATE, PLAY[-1])
 
 
 def test_a_commit_is_installed_as_documented(controller: Controller) -> None:
     lines = [line for _page, place, line in manual.commands() if place == "in-clone"]
-    assert sum(line.startswith("ansible-galaxy collection install ") for line in lines) == 2
+    assert sum("ansible-galaxy collection install " in line for line in lines) == 2
     assert "evernat.aws:" in controller.type("rm -rf ~/.ansible", *lines)

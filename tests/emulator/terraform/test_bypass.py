@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 
 from lab import ROOT
+from tests.support.docs import manual
 from tests.support.terraform import migration
 from tests.support.terraform.deployment import Deployment, Expression, deployment
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
-RUNBOOK = (ROOT / "docs/troubleshooting.md").read_text()
 ENFORCE = {"router_egress": {"mode": "enforce", "allow": ["example.com"]}}
 
 
@@ -26,8 +26,7 @@ def with_warnings(root: Deployment) -> None:
 
 def bypass(root: Deployment, name: str, subnet_id: str) -> tuple[str, str]:
     """Run the runbook's commands, and return the IDs of the bypass and of its gateway."""
-    [script] = re.findall(r"<!-- bypass: cli -->\n```bash\n(.*?)^```$", RUNBOOK, re.M | re.S)
-    script = script.replace("CLUSTER=nat", f"CLUSTER={name}").replace("subnet-0123456789abcdef0", subnet_id)
+    script = manual.script("cli").replace("CLUSTER=nat", f"CLUSTER={name}").replace("subnet-0123456789abcdef0", subnet_id)
     output = root.tofu.shell(script)
     found = re.search(r"Bypass (\w+) uses (nat-\w+), with the address \d", output)
     assert found, output

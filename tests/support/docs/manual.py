@@ -5,11 +5,14 @@
 from __future__ import annotations
 
 import re
+import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 
 DOCS = Path(__file__).resolve().parents[3] / "docs"
 BLOCK = re.compile(r"^(?P<indent> *)```console ?(?P<place>[\w-]*)\n(?P<lines>.*?)^(?P=indent)```$", re.M | re.S)
+# A command begins at a prompt, and continues after each line that ends with an operator or a backslash.
+COMMAND = re.compile(r"^\$ ((?:.*(?:&&|\||\\)\n)*.+)$", re.M)
 # tests/e2e/ansible/test_manual.py runs on-host (any node) and on-holder (the active node).
 # tests/e2e/control_node/test_manual.py runs on-controller and on-controller-alone (an instance is terminated).
 # tests/e2e/control_node/test_controllers.py runs in-clone.
@@ -29,7 +32,7 @@ PLACES = (
 
 
 def commands() -> Iterator[tuple[str, str, str]]:
-    """Yield the page, the place and the command of each line that begins with `$`."""
+    """Yield the page, the place and the text of each command. A chain of commands counts as one."""
     for page in sorted(DOCS.glob("*.md")):
         for place, command in _commands_in(page.read_text()):
             yield page.stem, place, command
@@ -41,7 +44,19 @@ def runbook(kind: str) -> list[str]:
     return [command for _place, command in _commands_in(section)]
 
 
+def typed(block: str) -> list[str]:
+    """Return the commands of a console block as printed, without the prompts and the output."""
+    return COMMAND.findall(textwrap.dedent(block))
+
+
+def script(marker: str) -> str:
+    """Return the runbook's bash block after `<!-- bypass: MARKER -->`."""
+    page = (DOCS / "troubleshooting.md").read_text()
+    [found] = re.findall(rf"<!-- bypass: {marker} -->\n```bash\n(.*?)^```$", page, re.M | re.S)
+    return found
+
+
 def _commands_in(text: str) -> Iterator[tuple[str, str]]:
     for block in BLOCK.finditer(text):
-        for command in re.findall(r"^ *\$ (.+)$", block["lines"], re.M):
+        for command in typed(block["lines"]):
             yield block["place"], command

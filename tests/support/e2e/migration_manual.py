@@ -5,14 +5,17 @@
 from __future__ import annotations
 
 import re
-import shlex
+import sys
 import textwrap
+from pathlib import Path
 from typing import Any
 
 import yaml
 
 from lab import ROOT
 from lab.lab import Lab
+from lab.operator import PLAYBOOK_SECONDS
+from tests.support.docs import manual
 from tests.support.terraform.tofu import install_aws_cli
 
 PAGES = [ROOT / "docs/migration.md", ROOT / "docs/troubleshooting.md"]
@@ -25,7 +28,7 @@ class Manual:
 
     def __init__(self, lab: Lab) -> None:
         self.lab = lab
-        self.output = ""  # of the latest playbook
+        self.output = ""  # of the latest block
         self.values: dict[str, str] = {}
         for index, zone in enumerate(lab.account.zones):
             self.values[f"subnet-0123456789abcdef{index}"] = zone.public_subnet_id
@@ -39,8 +42,9 @@ class Manual:
         for language, body in re.findall(BLOCK, text):
             if language == "yaml":
                 self._write(textwrap.dedent(body), settings)
-            for command in re.findall(r"^ *\$ (.+)", body, re.M):
-                self._run(*shlex.split(command))
+            else:
+                [chain] = manual.typed(body)  # with several prompts, the exit code would hide an error
+                self._run(chain)
 
     def _write(self, block: str, settings: dict[str, Any]) -> None:
         heading = block.splitlines()[0]
@@ -48,12 +52,13 @@ class Manual:
         kept = yaml.safe_load(file.read_text()) if heading.startswith("# add to") else {}
         file.write_text(yaml.safe_dump({**kept, **yaml.safe_load(block), **settings}))
 
-    def _run(self, program: str, *arguments: str) -> None:
-        if program == "ansible-playbook":
-            self.output = self.lab.operator.playbook(*arguments).output
-        else:
-            command = (
-                [str(install_aws_cli()), "--region", self.lab.aws.settings.region] if program == "aws" else [program]
-            )
-            done = self.lab.operator.run([*command, *arguments], timeout=600, check=False)
-            assert done.returncode == 0, done.stderr
+    def _run(self, chain: str) -> None:
+        """Run a block as printed, in one bash with its default options."""
+        operator = self.lab.operator
+        path = f"{Path(sys.executable).parent}:{install_aws_cli().parent}:{operator.environment['PATH']}"
+        variables = [f"PATH={path}", f"AWS_DEFAULT_REGION={self.lab.aws.settings.region}"]
+        script = f"exec </dev/null 2>&1\n{chain}"
+        done = operator.run(["env", *variables, "bash", "-c", script], timeout=PLAYBOOK_SECONDS, check=False)
+        self.output = done.stdout
+        print(f"$ {chain}\n{self.output}", flush=True)
+        assert done.returncode == 0, f"{chain}\n{self.output[-3000:]}{done.stderr}"
