@@ -26,7 +26,9 @@ def with_warnings(root: Deployment) -> None:
 
 def bypass(root: Deployment, name: str, subnet_id: str) -> tuple[str, str]:
     """Run the runbook's commands, and return the IDs of the bypass and of its gateway."""
-    script = manual.script("cli").replace("CLUSTER=nat", f"CLUSTER={name}").replace("subnet-0123456789abcdef0", subnet_id)
+    script = (
+        manual.script("cli").replace("CLUSTER=nat", f"CLUSTER={name}").replace("subnet-0123456789abcdef0", subnet_id)
+    )
     output = root.tofu.shell(script)
     found = re.search(r"Bypass (\w+) uses (nat-\w+), with the address \d", output)
     assert found, output
