@@ -46,7 +46,7 @@ class ActionModule(RoleSettings, AwsAction):
         variables, options = task_vars or {}, self.options(ARGUMENT_SPEC)
         try:
             found, given = self._read_cluster(variables)
-            self.report(found.cluster.name, f"this is the {found.cluster}")
+            self.report(found.cluster.name, f"the target is the {found.cluster}")
             is_allowed = options["unfiltered"] or given.get("bypass_unfiltered")
             needs_consent = (found.is_filtered or given["is_enforcing"]) and not is_allowed
             leaves_filter = found.clients.routes != found.clients.bypassed_routes

@@ -13,6 +13,7 @@ from xml.etree import ElementTree
 
 import pytest
 import yaml
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import route_record
 
 from lab import ROOT
 from lab.operator import amazon_tarball
@@ -68,3 +69,8 @@ def test_the_range_of_amazon_aws_ends_with_the_newest_that_is_tested() -> None:
     newest = int(found[2]) - 1
     assert as_numbers(amazon_tarball().name.removeprefix("amazon-aws-").removesuffix(".tar.gz"))[0] == newest
     assert f"amazon.aws {found[1]} to {newest}." in (ROOT / "README.md").read_text()
+
+
+def test_terraform_ignores_each_tag_that_records_a_bypass() -> None:
+    ignored = re.findall(r'tags\["(evernat:bypass-[\w-]+)"\]', (ROOT / "terraform/network.tf").read_text())
+    assert ignored == [*route_record.TAGS]

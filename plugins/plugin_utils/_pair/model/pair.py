@@ -402,7 +402,7 @@ class Pair(ABC):
             other_interfaces=[*found.get("all_interfaces", ()), *terraform.get("all_interfaces", ())],
             tables=self.vpc["tables"],
             nat_gateways=found.get("nat_gateways", ()),
-            addresses=found["addresses"],
+            addresses=[*found["addresses"], *terraform.get("addresses", ())],
             groups=self.vpc["groups"],
             listed_ids=self.route_table_ids,
         )
