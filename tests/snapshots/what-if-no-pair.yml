@@ -104,7 +104,9 @@ the clients have a NAT gateway:
 the clients have another pair:
   differs: {rtb-private: {Routes+: {DestinationCidrBlock: 0.0.0.0/0, NetworkInterfaceId: eni-other, State: active}}}
   answers:
-    describe_network_interfaces by tag-key: {NetworkInterfaces: [{NetworkInterfaceId: eni-other, TagSet: [{Key: "evernat:pair", Value: other}]}]}
+    describe_network_interfaces by tag-key:
+      NetworkInterfaces:
+        - {NetworkInterfaceId: eni-other, VpcId: vpc-lab, SubnetId: subnet-public, Groups: [], TagSet: [{Key: "evernat:pair", Value: other}]}
 the clients have a NAT gateway, which the pair may replace:
   with: {replace_default_routes: true}
   differs: *gateway

@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the exact AWS changes that `site` makes to a cluster from the latest release, and that a rerun makes none."""
+"""Test that main takes over the cluster and the bypass of an earlier release, with exactly the intended changes."""
 
 from __future__ import annotations
 
+import re
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
@@ -74,3 +75,41 @@ def test_only_what_is_meant_is_changed(sites: tuple[Site, Site], release: str, h
     mark = new.aws.calls.mark()
     new.provision(**wanted)
     assert new.writes(mark) == []
+
+
+@pytest.mark.parametrize("release", ["660631d7"], indirect=True)
+@pytest.mark.parametrize("has_gateway", [False, True], ids=["new gateway", "user's gateway"])
+def test_its_bypass_can_be_redirected_and_ended(sites: tuple[Site, Site], has_gateway: bool) -> None:
+    """That release recorded no routes. The second table is not in the cluster's settings."""
+    old, new = sites
+    ec2, (first, second) = old.ec2, old.account.zones
+    tables = [first.private_route_table_id, second.private_route_table_id]
+
+    def targets() -> list[str]:
+        found = old.aws.snapshot().route_tables
+        return [route.target_id for table in tables for route in found[table].routes if route.cidr == "0.0.0.0/0"]
+
+    def bypass_by_name(*options: str, check: bool = True) -> str:
+        options = ("provision_name=nat", f"bypass_subnet_ids={second.public_subnet_id}", *options)
+        return new.operator.playbook("evernat.aws.bypass", "-e", " ".join(options), check=check).output
+
+    old.provision(provision_replace_hosts=False)
+    [eni] = targets()
+    ec2.attach_network_interface(NetworkInterfaceId=eni, InstanceId=min(old.aws.snapshot().instances), DeviceIndex=1)
+    ec2.create_route(RouteTableId=tables[1], DestinationCidrBlock="0.0.0.0/0", NetworkInterfaceId=eni)
+    if has_gateway:
+        ec2.create_nat_gateway(SubnetId=first.public_subnet_id, AllocationId=ec2.allocate_address()["AllocationId"])
+    addresses = len(ec2.describe_addresses()["Addresses"])
+    old.play("evernat.aws.bypass")
+
+    output = bypass_by_name(check=not has_gateway)
+    if has_gateway:
+        bypass_by_name(re.search(r"-e (bypass_route_table_ids=[\w,-]+)", output)[1])
+    [gateway] = ec2.describe_nat_gateways(NatGatewayIds=[*{*targets()}])["NatGateways"]
+    assert gateway["SubnetId"] == second.public_subnet_id
+
+    new.provision(provision_replace_hosts=False, provision_end_bypass=True)
+    assert targets() == [eni] * 2
+    new.play("evernat.aws.finish_bypass")
+    assert len(ec2.describe_addresses()["Addresses"]) == addresses
+    assert "evernat:bypass" not in str(ec2.describe_tags()["Tags"])

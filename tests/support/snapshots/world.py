@@ -17,6 +17,7 @@ from typing import Any
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import walk
 from ansible_collections.evernat.aws.plugins.plugin_utils import _aws_action
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 
 from tests.support.plugins.sample_pair import PLACE
@@ -201,6 +202,7 @@ class Scene:
         action = type(handler).__module__
         name = action.rpartition(".")[2]
         answers = Answers()
+        cluster = Identity("123456789012", "eu-west-1", "vpc-1", "nat")
 
         def ask(region: str, question: Callable[[Any], Any], seconds: float = 0.0) -> Any:
             of_task = handler._access["region"]  # it is there once the action has read its task's options
@@ -210,14 +212,16 @@ class Scene:
             return walk(plan, lambda steps: [answers.to(step) for step in steps], say)
 
         def look(wanted: Mapping[str, Any], looks: int, executed: Any = None) -> Any:
+            handler._cluster = cluster
             self.is_made = self.is_made or not self.is_new or executed is not None
             if self.migrates:
                 return build_pair(wanted, before_cutover())
             return build_pair(wanted, in_aws(has_routes=not self.is_new) if self.is_made else copy.deepcopy(PLACE))
 
         def remove(options: Mapping[str, Any], apis: Any, is_check: bool, _report: Any) -> dict[str, Any]:
-            note({name: {**options, **apis, "is_check": is_check}})
-            return {"changed": True, "goes": ["nat-a", "nat-b", "the interface"]}
+            place = {key: value for key, value in options.get("place", {}).items() if value}
+            note({name: {**options, "place": place, **apis, "is_check": is_check}})
+            return {"changed": True, "cluster": str(cluster), "goes": ["nat-a", "nat-b", "the interface"]}
 
         def keep(wanted: Any, disks: Any, apis: Any, is_check: bool, say: Callable[[str], None]) -> Any:
             revisions = {host: disk.get("revision", "") for host, disk in disks.items()}
