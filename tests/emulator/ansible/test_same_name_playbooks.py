@@ -18,12 +18,8 @@ def test_teardown_names_its_cluster_and_removes_no_other(site: Site) -> None:
     assert cluster in site.provision(**ELASTIC_IP).output
     vpc = site.ec2.create_vpc(CidrBlock="10.9.0.0/16")["Vpc"]["VpcId"]
     subnet, table = make_subnet(site.ec2, vpc, "10.9.1.0/24", site.aws.settings.zone)
-    staging = {
-        **ELASTIC_IP,
-        "provision_vpc_id": None,
-        "provision_subnet_id": subnet,
-        "provision_route_table_ids": [table],
-    }
+    place = {"provision_vpc_id": None, "provision_subnet_id": subnet, "provision_route_table_ids": [table]}
+    staging = {**ELASTIC_IP, **place}
 
     mark = site.aws.calls.mark()
     for run in (site.provision(check=False, **staging), site.play("evernat.aws.teardown", check=False, **staging)):

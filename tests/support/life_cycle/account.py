@@ -8,15 +8,19 @@ import functools
 import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
+from botocore.awsrequest import AWSResponse
+from werkzeug.test import create_environ, run_wsgi_app
 
 from lab.aws import Aws, nat_gateways
 from lab.aws.world import World
 from tests.support.life_cycle.reads import ADDRESSES, GATEWAY_CHANGE, Reads
-from tests.support.snapshots.calls import READS, Account
+from tests.support.snapshots.calls import READS, Account, remembered
 
 GATEWAY_SECONDS = 60.0  # to create or delete a NAT gateway
 STALE_SECONDS = 5.0
@@ -56,6 +60,8 @@ class FaultyAccount(Account):
         self._last_write = self._deadline = -math.inf
         self._new_gateway_hangs = False
         aws.settings.nat_gateway_delay = GATEWAY_SECONDS
+        self._connect_directly(self.ec2)
+        patch.setattr(RoleSettings, "pair_settings", remembered(RoleSettings.pair_settings))
         patch.setattr(World, "follow", self._virtual(World.follow))
         patch.setattr(nat_gateways, "_obstacle", functools.partial(self._obstacle, nat_gateways._obstacle))
 
@@ -112,6 +118,23 @@ class FaultyAccount(Account):
             self._reads.expire(GATEWAY_CHANGE)
 
     # --- calls
+
+    def client(self, service: str, config: Any = None, **more: Any) -> Any:
+        return self._connect_directly(super().client(service, config, **more))
+
+    def _connect_directly(self, client: Any) -> Any:
+        """Hand a client's requests to the emulator without a socket."""
+
+        def send(request: Any, **_event: Any) -> AWSResponse:
+            headers = {
+                name: each.decode() if isinstance(each, bytes) else each for name, each in request.headers.items()
+            }
+            environ = create_environ(base_url=request.url, method=request.method, headers=headers, data=request.body)
+            chunks, status, received = run_wsgi_app(self.aws._gateway, environ, buffered=True)
+            return AWSResponse(request.url, int(status[:3]), dict(received), SimpleNamespace(stream=lambda: chunks))
+
+        client.meta.events.register("before-send", send)
+        return client
 
     def _answer(self, api: Any, operation: str, timeout: float, parameters: Mapping[str, Any]) -> Any:
         if self.fault.kind == EXPIRED and self.writes >= self.fault.writes:

@@ -8,6 +8,7 @@ when they sleep, their socket timeouts do not apply, and Auto Scaling catches up
 
 from __future__ import annotations
 
+import copy
 import functools
 import importlib
 import itertools
@@ -198,6 +199,19 @@ class Account:
             return self._numbers[found[0]]
 
         return CHOSEN.sub(number, text)
+
+
+def remembered(judge: Any) -> Any:
+    """Cache the validation of the variables, which takes longer than everything else."""
+    known: dict[str, Any] = {}
+
+    def judged(action: Any, variables: Mapping[str, Any]) -> Any:
+        key = json.dumps({name: value for name, value in variables.items() if name != "hostvars"})
+        if key not in known:
+            known[key] = judge(action, variables)
+        return copy.deepcopy(known[key])
+
+    return judged
 
 
 def _patience(step: executor.Step) -> str:

@@ -36,7 +36,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 
 from lab.aws import Aws
-from tests.support.snapshots.calls import ACTIONS, CHOSEN, READS, Account, in_one_line
+from tests.support.snapshots.calls import ACTIONS, CHOSEN, READS, Account, in_one_line, remembered
 from tests.support.snapshots.pairs import OF_SITE, REVISION
 from tests.support.virtual_time import VirtualClock
 
@@ -84,7 +84,7 @@ class WhatIf(Account):
                 if name and CHOSEN.fullmatch(each[key]):
                     self._numbers[each[key]] = f"{each[key].partition('-')[0]}-{name.replace(' ', '-')}"
         self._ids = {name: chosen for chosen, name in self._numbers.items()}
-        self._patch.setattr(RoleSettings, "pair_settings", _remembered(RoleSettings.pair_settings))
+        self._patch.setattr(RoleSettings, "pair_settings", remembered(RoleSettings.pair_settings))
         self._is_frozen = True
 
     def _all(self, kind: str) -> list[Raw]:
@@ -213,19 +213,6 @@ class WhatIf(Account):
             self._lines += [f"  {key}: {each}" for each in (plain.splitlines() if key == "msg" else plain)]
         elif plain:
             self._lines.append(f"  {key}: {json.dumps(plain)}")
-
-
-def _remembered(judge: Any) -> Any:
-    """Cache the validation of the variables, which takes longer than everything else."""
-    known: dict[str, Any] = {}
-
-    def judged(action: RoleSettings, variables: Raw) -> Any:
-        key = json.dumps({name: value for name, value in variables.items() if name != "hostvars"})
-        if key not in known:
-            known[key] = judge(action, variables)
-        return copy.deepcopy(known[key])
-
-    return judged
 
 
 @functools.cache
