@@ -28,6 +28,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity i
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.outage import REPEAT, Outage
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import discovery_filters
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import bypass, locate
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.reroute import Rerouting
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.to_gateways import ToGateways
 
 ARGUMENT_SPEC = {
@@ -100,10 +101,13 @@ class ActionModule(RoleSettings, AwsAction):
         return {"steps": steps, "summary": summary, "warnings": [*start.warnings, *_bypass_summary.doubts(found)]}
 
     def _finish(self, found: Bypass) -> dict[str, Any]:
-        if problems := [*_bypass_summary.finish_problems(found)]:
-            outage = Outage(found.clients.cut_off_routes)
-            raise Refused(outage.announce("\n".join(problems), _bypass_summary.run_bypass(found, outage)))
-        steps = self.run_steps(found.cluster.name, bypass.finish(found))
+        rerouting = Rerouting(found.clients)
+        try:
+            _refuse(_bypass_summary.finish_problems(found))
+            steps = self.run_steps(found.cluster.name, bypass.finish(found, rerouting))
+        except Refused as refused:
+            outage = rerouting.outage
+            raise Refused(outage.announce(str(refused), _bypass_summary.run_bypass(found, outage))) from refused
         return {"steps": steps, "summary": [*_bypass_summary.of_finish(found)]}
 
     def _leave(self, found: Bypass, variables: Mapping[str, Any]) -> dict[str, Any]:

@@ -240,7 +240,7 @@ class Start:
         )
 
 
-def finish(found: Bypass) -> Plan:
+def finish(found: Bypass, rerouting: reroute.Rerouting) -> Plan:
     """Delete the gateways and addresses that a bypass has created, and remove its tags once the clients are back."""
     clients = found.clients
     yield from concurrently(map(nat_gateways.delete, found.own_gateways))
@@ -248,3 +248,6 @@ def finish(found: Bypass) -> Plan:
     resources = [*clients.interfaces, *found.egress_ips] if clients.routes_to_cluster else []
     marked = [each for each in resources if bypass.TAG in tags_of(each)]
     yield reroute.unmark([*marked, *found.marked_in_vain])
+    if clients.interfaces:
+        yield from rerouting.read_back()
+        rerouting.raise_errors()

@@ -98,7 +98,7 @@ class Rerouting:
         self.outage = Outage(clients.cut_off_routes)
         self.targets: dict[Route, AwsObject] = {}
         self.errors: list[str] = []
-        self._routes = clients.routes
+        self._working = [route for route in clients.routes if clients.has_nat(route)]
 
     def write(self, targets: Mapping[Route, AwsObject]) -> Plan:
         """Point each route to its gateway. An error is only noted, so that it does not stop the other routes."""
@@ -111,7 +111,7 @@ class Rerouting:
                 self.outage.end([route.key])
 
     def confirm(self) -> Plan:
-        """Read the routes back, and write those again that a node overwrites. Then update `clients` and `outage`."""
+        """Read the routes back, and write those again that a node overwrites."""
         if not self.targets:
             return
         vpc = {"vpc-id": self.clients.vpc_id}
@@ -126,14 +126,12 @@ class Rerouting:
             if not undone or writes == MAX_WRITES:
                 break
             yield from self.write({route: self.targets[route] for route in undone})
-        if not tables:  # a preview gets no response
-            return
         if undone:
             self.errors.append(
                 f"Something keeps changing {format_routes(route.key for route in undone)} back. Stop the cluster's"
                 " instances, and any tool that manages these routes."
             )
-        yield from self._read_back(tables["RouteTables"])
+        yield from self.read_back()
 
     def raise_errors(self) -> None:
         if self.errors:
@@ -150,7 +148,8 @@ class Rerouting:
             route for route, each in self.targets.items() if response and seen.get(route.key) != each["NatGatewayId"]
         ]
 
-    def _read_back(self, tables: list[AwsObject]) -> Plan:
+    def read_back(self) -> Plan:
+        """Update `clients` and `outage` from AWS, and note an error if a client route has no working target."""
         used = {each["NatGatewayId"] for each in self.targets.values()}
 
         def is_current(response: AwsResponse) -> bool:
@@ -159,14 +158,21 @@ class Rerouting:
             }
 
         vpc = {"vpc-id": self.clients.vpc_id}
-        nats, addresses = yield [
+        tables, nats, addresses = yield [
+            query("describe_route_tables", vpc, until=lambda each: not self._undone(each), seconds=VISIBLE_SECONDS),
             query("describe_nat_gateways", vpc, until=is_current, seconds=VISIBLE_SECONDS),
             query("describe_addresses", {}),
         ]
+        if not tables:  # a preview gets no response
+            return
         self.clients = replace(
-            self.clients, tables=tables, nat_gateways=nats["NatGateways"], addresses=addresses["Addresses"]
+            self.clients,
+            tables=tables["RouteTables"],
+            nat_gateways=nats["NatGateways"],
+            addresses=addresses["Addresses"],
         )
-        broken = [route for route in map(self.current, self._routes) if not self.clients.has_nat(route)]
+        expected = dict.fromkeys([*self.targets, *self._working])
+        broken = [route for route in map(self.current, expected) if not self.clients.has_nat(route)]
         self.outage.begin(broken)
         if broken and not self.errors:
             self.errors.append(f"The target of {format_routes(route.key for route in broken)} has stopped working.")
