@@ -116,9 +116,7 @@ class Rerouting:
             return
         vpc = {"vpc-id": self.clients.vpc_id}
         for writes in range(1, MAX_WRITES + 1):
-            yield query(
-                "describe_route_tables", vpc, until=lambda each: not self._undone(each), seconds=VISIBLE_SECONDS
-            )
+            yield self._wait_until_visible()
             tables = yield query(
                 "describe_route_tables", vpc, until=lambda each: bool(self._undone(each)), seconds=WATCH_SECONDS
             )
@@ -142,6 +140,10 @@ class Rerouting:
         existing = (each for each in dependents.all_routes(self.clients.tables) if each.key == route.key)
         return next(existing, route._replace(target=""))
 
+    def _wait_until_visible(self) -> Step:
+        vpc = {"vpc-id": self.clients.vpc_id}
+        return query("describe_route_tables", vpc, until=lambda each: not self._undone(each), seconds=VISIBLE_SECONDS)
+
     def _undone(self, response: AwsResponse) -> list[Route]:
         seen = {route.key: route.target for route in dependents.all_routes(response.get("RouteTables", ()))}
         return [
@@ -153,13 +155,12 @@ class Rerouting:
         used = {each["NatGatewayId"] for each in self.targets.values()}
 
         def is_current(response: AwsResponse) -> bool:
-            return used <= {
-                each["NatGatewayId"] for each in response["NatGateways"] if not nat_gateways.is_pending(each)
-            }
+            settled = [each for each in response["NatGateways"] if not nat_gateways.is_pending(each)]
+            return used <= {each["NatGatewayId"] for each in settled}
 
         vpc = {"vpc-id": self.clients.vpc_id}
         tables, nats, addresses = yield [
-            query("describe_route_tables", vpc, until=lambda each: not self._undone(each), seconds=VISIBLE_SECONDS),
+            self._wait_until_visible(),
             query("describe_nat_gateways", vpc, until=is_current, seconds=VISIBLE_SECONDS),
             query("describe_addresses", {}),
         ]
