@@ -85,7 +85,7 @@ class ActionModule(RoleSettings, AwsAction):
 
     def _bypass(self, found: Bypass) -> dict[str, Any]:
         cluster = found.cluster
-        if not cluster.vpc_id:
+        if not (found.clients.interfaces or found.clients.routes):
             raise Refused(
                 f"There is no cluster {cluster.name} in {cluster.account_and_region}. If its ENIs were deleted, list"
                 " the clients' route tables in bypass_route_table_ids."
