@@ -108,10 +108,11 @@ check() {
 # check_types CHECKOUT: run mypy on all Python source outside tests/. Each part gets the import paths that it has at run time.
 check_types() {
   local checkout=$1 others
-  mapfile -t others < <(git -C "$checkout" ls-files '*.py' ':!tests' ':!plugins' ':!agent' ':!terraform/host')
+  mapfile -t others < <(git -C "$checkout" ls-files '*.py' ':!tests' ':!plugins' ':!agent' ':!terraform/host' ':!terraform/check_plan.py' ':!terraform/plan_check')
   check mypy-plugins run_mypy plugins "$tree" "$tree" --package ansible_collections.evernat.aws.plugins
   check mypy-agent run_mypy agent "$checkout" agent:plugins/module_utils agent
   check mypy-terraform run_mypy terraform "$checkout" "terraform/host:agent:plugins/module_utils:plugins:$tree" terraform/host
+  check mypy-plan-check run_mypy plan-check "$checkout" terraform:plugins/module_utils terraform/check_plan.py terraform/plan_check
   check mypy-others run_mypy others "$checkout" "$tree" "${others[@]}"
 }
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import threading
 from collections.abc import Iterator
@@ -19,9 +20,9 @@ from pathlib import Path
 import pytest
 
 from lab import ROOT
-from lab.aws import Aws, AwsSettings
+from lab.aws import Aws, AwsSettings, Fault
 from tests.support.terraform import migration
-from tests.support.terraform.deployment import Deployment
+from tests.support.terraform.deployment import Deployment, deployment
 from tests.support.terraform.tofu import copy_module, tofu
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
@@ -47,6 +48,9 @@ output "vpc" {
 class Account(Deployment):
     """A VPC with NAT gateways, whose root module is edited step by step."""
 
+    nat_arguments = ""
+    egress_ip = migration.EGRESS_IP
+
     def begin(self, zones: int, private_subnets: int, is_single: bool) -> None:
         self.start = START % (json.dumps(migration.AZS[:zones]), zones, private_subnets, json.dumps(is_single))
         self.steps: tuple[str, ...] = ()
@@ -56,7 +60,8 @@ class Account(Deployment):
 
     def edit(self, *steps: str) -> None:
         self.steps += steps
-        self.tofu.folder.joinpath("main.tf").write_text(migration.configuration(self.start, self.steps))
+        text = migration.configuration(self.start, self.steps, self.nat_arguments)
+        self.tofu.folder.joinpath("main.tf").write_text(text.replace(migration.EGRESS_IP, self.egress_ip))
         self.tofu("init", "-no-color")
 
     def step(self, name: str, check_options: str = "") -> set[str]:
@@ -66,7 +71,7 @@ class Account(Deployment):
 
         def watch() -> None:
             while not is_done.wait(POLL_SECONDS):
-                if name not in ("leave", "left"):
+                if name not in (*migration.LEAVING, "left"):
                     self._take_addresses()
                 seen.update(self.public_addresses())
 
@@ -108,7 +113,7 @@ class Account(Deployment):
         before = self.steps
         self.edit(*steps)
         self.steps = before
-        self.tofu.shell("rm -f moved.tf; terraform plan -out=plan")
+        self.tofu.shell("rm -f moved.tf && terraform plan -out=plan")
         return self.tofu.shell(migration.commands("apply"), codes=(1,))
 
     def leave(self) -> None:
@@ -169,3 +174,162 @@ def test_from_one_gateway_and_back(tmp_path: Path, has_outage: bool) -> None:
         assert root.public_addresses() == [original]
         if not has_outage:
             root.leave()
+
+
+# --- Accounts that differ from the manual's
+
+SPOKES = "172.16.0.0/12"
+ONE_ADDRESS = """
+resource "aws_eip" "egress" {
+  domain = "vpc"
+  lifecycle {
+    ignore_changes = [tags]
+  }
+}
+
+module "nat" {
+  source = "./evernat/terraform"
+  zones = {
+    a = {
+      subnet_id          = module.vpc.public_subnets[0]
+      eip_allocation_ids = [aws_eip.egress.id]
+      route_tables       = zipmap(["private-a", "private-b"], module.vpc.private_route_table_ids)
+    }
+    b = { subnet_id = module.vpc.public_subnets[1], standby = true }
+  }
+}
+
+output "vpc" {
+  value = { tables = module.vpc.private_route_table_ids, addresses = [aws_eip.egress.public_ip] }
+}
+"""
+
+
+def add_foreign_table(root: Account, **target: str) -> str:
+    """Add a subnet and its route table outside Terraform. Return the table's ID."""
+    vpc_id = root.ec2.describe_route_tables(RouteTableIds=root.tables)["RouteTables"][0]["VpcId"]
+    table = root.ec2.create_route_table(VpcId=vpc_id)["RouteTable"]["RouteTableId"]
+    subnet = root.ec2.create_subnet(VpcId=vpc_id, CidrBlock="10.0.99.0/24")["Subnet"]["SubnetId"]
+    root.ec2.associate_route_table(RouteTableId=table, SubnetId=subnet)
+    root.ec2.create_route(RouteTableId=table, DestinationCidrBlock="0.0.0.0/0", **target)
+    return str(table)
+
+
+def refusal_of(root: Account, step: str, check_options: str = "") -> str:
+    """Return why the manual's blocks refuse a step, check that they have changed nothing, and undo the edits."""
+    before = root.steps
+    root.edit(step)
+    root.steps = before
+    mark = root.aws.calls.mark()
+    root.tofu.shell(migration.commands("plan"))
+    block = migration.commands("leave_apply" if step in migration.LEAVING else "apply", check_options)
+    output = root.tofu.shell(block, codes=(1,))
+    assert not root.aws.calls.mutating(mark)
+    return output
+
+
+def test_one_address_and_two_tables_go_to_one_gateway(tmp_path: Path) -> None:
+    with account(tmp_path, quota=3) as root:
+        vpc = START % (json.dumps(migration.AZS[:2]), 2, 2, "false")
+        root.start = vpc.partition("output")[0].replace("  enable_nat_gateway = true\n", "") + ONE_ADDRESS
+        root.steps = ()
+        root.edit()
+        root.apply()
+        root.activate("nat-a", on="nat-b")
+        root.tables = root.tofu.outputs()["vpc"]["tables"]
+        root.original = root.tofu.outputs()["vpc"]["addresses"]
+        kept = root.original * 2
+        assert root.public_addresses() == kept
+        assert 'Follow "With fewer addresses than route tables"' in refusal_of(root, "leave")
+
+        standby = root.interface("nat-b")
+        foreign = add_foreign_table(root, NetworkInterfaceId=standby.id)
+        assert f"the route 0.0.0.0/0 of {foreign} would still lead to it" in refusal_of(root, "leave_shared")
+        root.ec2.delete_route(RouteTableId=foreign, DestinationCidrBlock="0.0.0.0/0")
+
+        print("AWS refuses the gateway, and the printed command returns the address.")
+        fault = root.aws.faults.add(Fault("error", "CreateNatGateway", code="NatGatewayLimitExceeded"))
+        output = root.tofu.shell(migration.commands("leave_apply"), codes=(1,))
+        assert root.public_addresses() == ["", ""]
+        [undo] = re.findall(r"^To undo: (.+)", output, re.M)
+        root.tofu.shell(undo)
+        assert root.public_addresses() == kept
+        assert root.interface("nat-b").public_ips == standby.public_ips
+        root.aws.faults.remove(fault)
+
+        print("A failover takes the address back, so the gateway fails.")
+        root.edit("leave_shared")
+        root.tofu.shell(migration.commands("plan"))
+        root.tofu.shell("terraform apply plan", codes=(1,))
+        assert [each["State"] for each in root.ec2.describe_nat_gateways()["NatGateways"]] == ["failed"]
+
+        assert root.step("leave_shared") <= {*kept, ""}
+        assert root.public_addresses() == kept
+        mark = root.aws.calls.mark()
+        assert root.step("leave_shared") == {*kept}
+        assert not root.aws.calls.mutating(mark)
+        assert root.step("left") == {*kept}
+        assert root.tofu.outputs()["vpc"]["tables"] == root.tables
+        assert root.tofu.changes() == ""
+        assert len(root.leftovers()["addresses"]) == 1
+
+
+def test_the_way_in_keeps_spokes_and_foreign_tables(tmp_path: Path) -> None:
+    with account(tmp_path, quota=4) as root:
+        root.begin(zones=2, private_subnets=2, is_single=False)
+        gateway = root.routes()[root.tables[0]]
+        subnet = root.ec2.describe_nat_gateways(NatGatewayIds=[gateway])["NatGateways"][0]["SubnetId"]
+        filters = [{"Name": "association.subnet-id", "Values": [subnet]}]
+        [public] = root.ec2.describe_route_tables(Filters=filters)["RouteTables"]
+        transit = root.ec2.create_transit_gateway()["TransitGateway"]["TransitGatewayId"]
+        root.ec2.create_route(
+            RouteTableId=public["RouteTableId"], DestinationCidrBlock=SPOKES, TransitGatewayId=transit
+        )
+        foreign = add_foreign_table(root, NatGatewayId=gateway)
+        root.step("cover")
+
+        refusal = refusal_of(root, "several", "--outage")
+        assert f"the route 0.0.0.0/0 of {foreign} would still lead to it" in refusal
+        assert f"Add it to shared_client_cidrs, or pass --ignore {SPOKES}" in refusal
+
+        root.ec2.delete_route(RouteTableId=foreign, DestinationCidrBlock="0.0.0.0/0")
+        root.nat_arguments = "  rollout_timeout = 0\n"
+        assert "Remove rollout_timeout" in refusal_of(root, "several")
+        root.nat_arguments = f'  shared_client_cidrs = ["{SPOKES}"]\n'
+        assert root.step("several") <= {*root.original}
+        assert root.configuration()["options"]["shared_client_cidrs"] == [SPOKES]
+
+
+@pytest.mark.parametrize(
+    ("step", "last", "new"),
+    [("instance", "instance_gone", "nat"), ("one_zone", "old_gone", "egress")],
+    ids=["instance", "cluster"],
+)
+def test_a_cutover_leaves_no_table_with_the_old_nat(tmp_path: Path, step: str, last: str, new: str) -> None:
+    with deployment(tmp_path) as base:
+        root = Account(base.aws, base.endpoint, base.tofu)
+        copy_module(root.tofu.folder / "evernat")
+        net = root.create_network(public=2, private=3)
+        migration.write_stand_ins(tmp_path, net.public, net.tables[:2])
+        old = root.ec2.create_network_interface(SubnetId=net.public[0])["NetworkInterface"]["NetworkInterfaceId"]
+        root.start = migration.VPC + (migration.OLD_INSTANCE % old if step == "instance" else migration.OLD_CLUSTER)
+        root.steps = ()
+        root.edit()
+        root.apply()
+        if step == "instance":
+            root.ec2.associate_address(AllocationId=root.tofu.outputs()["allocation_id"], NetworkInterfaceId=old)
+        else:
+            old = root.interface("nat").id
+            root.egress_ip = root.state()['aws_eip.nat["nat"]']["public_ip"]
+            root.steps = ("hand_over",)
+        route = {"RouteTableId": net.tables[2], "DestinationCidrBlock": "198.51.100.0/24"}
+        root.ec2.create_route(**route, NetworkInterfaceId=old)
+        assert f"the route 198.51.100.0/24 of {net.tables[2]} would still lead to it" in refusal_of(root, step)
+
+        root.ec2.delete_route(**route)
+        root.edit(step)
+        migration.apply_safely(root.tofu, step)
+        root.activate(f"{new}-a", on=f"{new}-a", label=new)
+        root.edit(last)
+        migration.apply_safely(root.tofu, last)
+        assert root.routes() == dict.fromkeys(net.tables[:2], root.interface(f"{new}-a", new).id)

@@ -22,6 +22,7 @@ PAGE = ROOT / "docs/migration-terraform.md"
 SOURCE = "./evernat/terraform"  # of the NAT module in the documented blocks, relative to the root module
 EGRESS_IP = "203.0.113.7"  # stands for the reader's address
 AZS = [f"eu-west-1{letter}" for letter in "abc"]
+LEAVING = ("leave", "leave_shared")  # the steps that give the addresses to gateways
 NAT_HEADER = 'module "nat"'
 ELISION = "  # ...\n"
 DELETION = "  # Delete this block.\n"
@@ -98,17 +99,21 @@ def documented() -> dict[str, str]:
 
 
 def commands(step: str, check_options: str = "") -> str:
-    """Return a script with a step's commands. `check_options` are added to the plan check."""
+    """Return a step's command with its continuation lines. `check_options` are added to the plan check."""
     block = re.search(rf"^<!-- migration: {step} -->\n```console.*?\n(.*?)^```$", PAGE.read_text(), re.M | re.S)
     assert block, f"{PAGE} has no commands for {step}"
-    script = "\n".join(re.findall(r"^\$ (.+)", block[1], re.M))
-    return script.replace("check_plan.py &&", f"check_plan.py {check_options} &&")
+    [script] = re.findall(r"^\$ (.+(?:\n  .+)*)", block[1], re.M)
+    if not check_options:
+        return script
+    script, count = re.subn(r"check_plan.py( --outage)? &&", rf"check_plan.py\1 {check_options} &&", script)
+    assert count == 1, f"{step} has no plan check"
+    return script
 
 
 def apply_safely(run: Tofu, last_step: str, check_options: str = "") -> None:
     """Plan and apply the root module with the manual's commands. `evernat` in its folder must be the checkout."""
     run.shell(commands("plan"))
-    run.shell(commands("leave_apply" if last_step == "leave" else "apply", check_options))
+    run.shell(commands("leave_apply" if last_step in LEAVING else "apply", check_options))
 
 
 def configuration(start: str, steps: tuple[str, ...], nat_arguments: str = "") -> str:

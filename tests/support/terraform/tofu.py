@@ -114,10 +114,14 @@ class Tofu:
         return self._run(self._program, arguments, codes)
 
     def shell(self, script: str, codes: tuple[int, ...] = (0,)) -> str:
-        """Run commands as a user types them, with `terraform` for OpenTofu, and with the AWS CLI if they need it."""
+        """Run commands as a user pastes them, with `terraform` for OpenTofu, and with the AWS CLI if they need it.
+
+        No shell option is set, so the exit code is that of the last command.
+        """
         *prefix, program = self._program
-        path = f'PATH="$PATH:{install_aws_cli().parent}"' if "aws " in script else ""
-        setup = f'set -e -o pipefail; terraform() {{ {program} "$@"; }}; export TF_CLI_ARGS=-no-color {path}'
+        needs_aws_cli = "aws " in script or "check_plan.py" in script
+        path = f'PATH="$PATH:{install_aws_cli().parent}"' if needs_aws_cli else ""
+        setup = f'terraform() {{ {program} "$@"; }}; export TF_CLI_ARGS=-no-color {path}'
         setup += " AWS_DEFAULT_REGION=$AWS_REGION"
         return self._run([*prefix, "bash"], ("-c", f"{setup}\n{script}\nexit $?"), codes)
 

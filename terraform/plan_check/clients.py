@@ -1,0 +1,170 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check that a plan leaves no client without a NAT. `tables` are route tables in EC2's format, of any VPCs."""
+
+from __future__ import annotations
+
+import ipaddress
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from _evernat_core import dependents, routes
+from _evernat_core.routes import Cidr
+from plan_check import state_tables, steps
+from plan_check.plan import TABLE_TYPES, Json, Plan, route_key
+from plan_check.steps import Handover, Nat
+
+LOCATED_TYPES = ("aws_subnet", "aws_nat_gateway", "aws_network_interface", *TABLE_TYPES)
+
+
+class Place(NamedTuple):
+    """Where a NAT is. A field is empty if the state does not show it."""
+
+    region: str
+    vpc_id: str
+
+
+def affected_nats(plan: Plan) -> list[Nat]:
+    """Return the NATs that lose clients. Without any, the plan needs no route tables."""
+    nats = [each.nat for each in steps.retirements(plan)] + [each.source for each in steps.handovers(plan)]
+    return [*dict.fromkeys(nats)]
+
+
+def place_of(plan: Plan, nat: Nat) -> Place:
+    related = [plan.find(each, *LOCATED_TYPES) for each in _related_ids(plan, nat)]
+    regions = {_region_of(each) for each in related} - {""}
+    regions = regions or {_region_of(each) for each in plan.existing()} - {""}
+    vpc_id = next((each["vpc_id"] for each in related if each.get("vpc_id")), "")
+    return Place(min(regions) if len(regions) == 1 else "", vpc_id)
+
+
+def tables_of_vpc(plan: Plan, nat: Nat, tables: Sequence[Json]) -> list[Json]:
+    """Return the tables of a NAT's VPC, or none if `tables` does not include that VPC."""
+    related = {*_related_ids(plan, nat)}
+    vpc_ids = {each.get("VpcId", "") for each in tables if related & _ids_in(each)}
+    vpc_ids |= {place_of(plan, nat).vpc_id} - {""}
+    return [each for each in tables if each.get("VpcId", "") in vpc_ids]
+
+
+def problems(plan: Plan, tables: Sequence[Json], ignored: Collection[str]) -> list[str]:
+    found = [*_stranded_routes(plan, tables), *_existing_routes(plan, tables)]
+    for handover in steps.handovers(plan):
+        found += _remote_clients(plan, handover, tables_of_vpc(plan, handover.source, tables), ignored)
+    return [*dict.fromkeys(found)]
+
+
+def _stranded_routes(plan: Plan, tables: Sequence[Json]) -> Iterator[str]:
+    for nat, fate in steps.retirements(plan):
+        for route in steps.unchanged(plan, dependents.routes_to(nat.target_ids, dependents.in_use(tables))):
+            yield (
+                f"{nat.name} {fate}, but the route {route.destination} of {route.table_id} would still lead to it. Move"
+                " that route in this step or before it, or delete it if nobody needs it."
+            )
+
+
+def _existing_routes(plan: Plan, tables: Sequence[Json]) -> Iterator[str]:
+    """Refuse to create a route that leads to the old NAT: `apply` would fail after the address has moved."""
+    target_ids = {target_id for nat in affected_nats(plan) for target_id in nat.target_ids}
+    existing = {each.key for each in steps.unchanged(plan, dependents.routes_to(target_ids, tables))}
+    for each in plan.added("aws_route"):
+        if route_key(each.after) in existing:
+            table, destination = route_key(each.after)
+            yield (
+                f"{each.address} would fail, because {table} already has the route {destination}. Add an import block"
+                f" for it with the ID {table}_{destination}."
+            )
+
+
+def _remote_clients(plan: Plan, handover: Handover, tables: Sequence[Json], ignored: Collection[str]) -> Iterator[str]:
+    """Yield why networks behind a transit gateway would have no NAT after their routes have moved."""
+    source, successor = handover
+    found = dependents.remote_clients(_tables_of(source, tables), source.admitted or steps.EVERYONE)
+    vpc_cidrs = _vpc_cidrs(tables)
+    clients = _without(dependents.not_admitted(found, ignored, vpc_cidrs), ignored)
+    for client in dependents.not_admitted(clients, _normalized(successor.admitted or ()), vpc_cidrs):
+        yield _admission_problem(client, handover)
+    for subnet_id in successor.subnet_ids if clients else ():
+        if not subnet_id:
+            yield (
+                f"The plan does not show the subnet of {successor.name}, which needs a route back to"
+                f" {' and '.join(clients)}. Create the subnet and that route first, or pass {_ignoring(clients)} if it"
+                " has the route."
+            )
+        elif table := routes.table_of(subnet_id, tables):
+            for client in dependents.without_return_route(clients, state_tables.planned(plan, table)):
+                yield (
+                    f"{successor.name} would get the clients {client} from behind a transit gateway, but"
+                    f" {table['RouteTableId']}, the route table of {subnet_id}, has no route back to them. Add that"
+                    f" route, or pass {_ignoring([client])} if they do not use the NAT."
+                )
+
+
+def _admission_problem(client: str, handover: Handover) -> str:
+    name = handover.successor.name
+    start = f"{client} can use the old NAT through a transit gateway"
+    if client.startswith("pl-"):
+        return (
+            f"The prefix list {start}, and {name} accepts only CIDRs. Add those that use the NAT to shared_client_cidrs,"
+            f" and pass {_ignoring([client])}."
+        )
+    if handover.successor.admitted is None:
+        return (
+            f"{start}, and the plan does not show whether {name} admits it. Write shared_client_cidrs as a literal list,"
+            f" or pass {_ignoring([client])} if it is included or does not use the NAT."
+        )
+    return (
+        f"{start}, but {name} would not admit it. Add it to shared_client_cidrs, or pass {_ignoring([client])} if it"
+        " does not use the NAT."
+    )
+
+
+def _ignoring(clients: Iterable[str]) -> str:
+    return " ".join(f"--ignore {each}" for each in clients)
+
+
+def _tables_of(nat: Nat, tables: Sequence[Json]) -> list[Json]:
+    """Return the tables of a NAT's subnets. If a subnet is unknown, return all that a NAT's subnet could have."""
+    found = [routes.table_of(each, tables) if each else {} for each in nat.subnet_ids]
+    if found and all(found):
+        return found
+    return [each for each in dependents.in_use(tables) if not routes.internet_route_problem(each["Routes"])]
+
+
+def _without(clients: Iterable[str], ignored: Collection[str]) -> list[str]:
+    """Return the parts of the clients' CIDRs that are not ignored, and their prefix lists."""
+    cidrs = [Cidr(each) for each in ignored if not each.startswith("pl-")]
+    found: list[str] = []
+    for client in clients:
+        found += [client] if client.startswith("pl-") else map(str, routes.uncovered(Cidr(client), cidrs))
+    return found
+
+
+def _normalized(cidrs: Iterable[str]) -> list[str]:
+    """Return CIDRs as the module understands its inputs. The plan has failed if one is invalid."""
+    return [str(ipaddress.IPv4Network(each.strip(), strict=False)) for each in cidrs]
+
+
+def _vpc_cidrs(tables: Iterable[Json]) -> set[str]:
+    local = (route for table in tables for route in table["Routes"] if route.get("GatewayId") == "local")
+    return {each["DestinationCidrBlock"] for each in local if each.get("DestinationCidrBlock")}
+
+
+def _related_ids(plan: Plan, nat: Nat) -> list[str]:
+    """Return the IDs of a NAT, of its subnets, and of the tables in the state that lead to it."""
+    tables = [each.table_id for each in dependents.routes_to(nat.target_ids, state_tables.current(plan))]
+    tables += [each.key[0] for each in plan.reroutings() if each.source in nat.target_ids]
+    return [each for each in (*sorted(nat.target_ids), *nat.subnet_ids, *tables) if each]
+
+
+def _ids_in(table: Json) -> set[str]:
+    subnets = (each.get("SubnetId") for each in table.get("Associations", ()))
+    targets = (each.get(key) for each in table["Routes"] for key in ("NatGatewayId", "NetworkInterfaceId", "InstanceId"))
+    return {each for each in (table["RouteTableId"], *subnets, *targets) if each}
+
+
+def _region_of(resource: Json) -> str:
+    """Return the Region of an EC2 resource. The attribute `region` exists since version 6 of the provider."""
+    parts = str(resource.get("arn") or "").split(":")
+    if len(parts) > 3 and parts[2] == "ec2":
+        return parts[3]
+    return str(resource.get("region") or "")

@@ -1,0 +1,224 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read the output of `terraform show -json PLAN`."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any, NamedTuple
+
+from _evernat_core.routes import DEFAULT_ROUTE_CIDR, NAT64_PREFIX
+
+Json = Mapping[str, Any]
+RouteKey = tuple[str, str]  # the route table's ID and the destination
+CLIENT_DESTINATIONS = (DEFAULT_ROUTE_CIDR, NAT64_PREFIX)
+TABLE_TYPES = ("aws_route_table", "aws_default_route_table")
+# An aws_route and a table's inline route name their destinations differently.
+DESTINATION_KEYS = {
+    "destination_cidr_block": "DestinationCidrBlock",
+    "cidr_block": "DestinationCidrBlock",
+    "destination_ipv6_cidr_block": "DestinationIpv6CidrBlock",
+    "ipv6_cidr_block": "DestinationIpv6CidrBlock",
+    "destination_prefix_list_id": "DestinationPrefixListId",
+}
+
+
+class Change(NamedTuple):
+    """One resource in the plan. An attribute that is known only after `apply` is missing from `after`."""
+
+    address: str
+    previous_address: str  # empty unless a moved block applies
+    module: str
+    type: str
+    name: str
+    actions: list[str]
+    before: Json
+    after: Json
+    unknown: Json
+
+    @property
+    def is_deleted(self) -> bool:
+        """Whether the resource is destroyed or replaced."""
+        return "delete" in self.actions
+
+    @property
+    def is_created(self) -> bool:
+        """Whether the resource is new or replaced."""
+        return "create" in self.actions
+
+    @property
+    def remains(self) -> bool:
+        """Whether Terraform manages a resource at this address after `apply`."""
+        return self.actions not in (["delete"], ["forget"])
+
+
+class Address(NamedTuple):
+    """An Elastic IP in the state. The last four fields are empty if it is not associated."""
+
+    id: str
+    public_ip: str
+    association_id: str
+    interface_id: str
+    instance_id: str
+    private_ip: str
+
+
+class Rerouting(NamedTuple):
+    """A route to a NAT gateway or ENI that gets another target. `target` is empty if it is known only after `apply`."""
+
+    key: RouteKey
+    module: str
+    source: str
+    target: str
+    is_to_gateway: bool
+
+
+class Plan:
+    def __init__(self, document: Json) -> None:
+        self._document = document
+        self.changes = [_parse(each) for each in document.get("resource_changes", ()) if each["mode"] == "managed"]
+        self.changes.sort(key=lambda each: re.sub(r"\d+", lambda number: number[0].zfill(4), each.address))
+        self._state = [*_resources(document.get("prior_state", {}).get("values", {}).get("root_module", {}))]
+
+    def of_type(self, *kinds: str) -> list[Change]:
+        return [each for each in self.changes if each.type in kinds]
+
+    def deleted(self, *kinds: str) -> list[Change]:
+        """Return the resources that are destroyed or replaced."""
+        return [each for each in self.of_type(*kinds) if each.is_deleted]
+
+    def added(self, kind: str) -> list[Change]:
+        """Return the new resources, without replacements."""
+        return [each for each in self.of_type(kind) if each.actions == ["create"]]
+
+    def existing(self, *kinds: str) -> list[Json]:
+        """Return the current attributes of the resources and data sources of these types, or of all types."""
+        return [each.get("values") or {} for each in self._state if each["type"] in kinds or not kinds]
+
+    def find(self, resource_id: str, *kinds: str) -> Json:
+        """Return the current attributes of a resource, or an empty dictionary if the state does not have it."""
+        return next((each for each in self.existing(*kinds) if each.get("id") == resource_id), {})
+
+    def addresses(self) -> dict[str, Address]:
+        """Return the Elastic IPs by allocation ID."""
+        return {each["id"]: _address(each) for each in self.existing("aws_eip")}
+
+    def new_gateways(self) -> list[Change]:
+        """Return the NAT gateways that are created. One that has failed is tainted, and so is replaced."""
+        return [each for each in self.of_type("aws_nat_gateway") if each.is_created]
+
+    def lost_routes(self) -> list[Change]:
+        """Return the default and NAT64 routes that are deleted from a table that stays."""
+        gone = self.deleted_tables()
+        routes = ((each, *route_key(each.before)) for each in self.deleted("aws_route"))
+        return [each for each, table, destination in routes if destination in CLIENT_DESTINATIONS and table not in gone]
+
+    def deleted_tables(self) -> set[str]:
+        return {each.before["id"] for each in self.deleted("aws_route_table")}
+
+    def deleted_routes(self) -> set[RouteKey]:
+        return {key for key, _change, _before, after in self._route_changes() if after is None}
+
+    def reroutings(self) -> list[Rerouting]:
+        found = []
+        for key, change, before, after in self._route_changes():
+            source = nat_target(before)
+            if after is None or not source or nat_target(after) == source:
+                continue
+            # In an inline route, an unknown attribute is merely missing.
+            is_to_gateway = bool(after.get("nat_gateway_id")) or "nat_gateway_id" not in after
+            found.append(Rerouting(key, change.module, source, nat_target(after), is_to_gateway))
+        return found
+
+    def _route_changes(self) -> Iterator[tuple[RouteKey, Change, Json, Json | None]]:
+        """Yield each existing route that Terraform manages, with its attributes before and, if it stays, after."""
+        for change in self.of_type("aws_route"):
+            if change.before and change.actions != ["forget"]:
+                stays = change.remains and route_key(change.after) == route_key(change.before)
+                yield route_key(change.before), change, change.before, change.after if stays else None
+        for change in self.of_type(*TABLE_TYPES):
+            if change.actions == ["update"] and "route" in change.after:
+                after = {destination_of(each): each for each in change.after["route"] or ()}
+                for before in change.before.get("route") or ():
+                    destination = destination_of(before)
+                    yield (change.before["id"], destination), change, before, after.get(destination)
+
+    def module_input(self, module: str, name: str) -> list[str] | None:
+        """Return a list that a module call sets to a literal or to a root variable. None means another expression."""
+        labels = re.findall(r"(?:^|\.)module\.([\w-]+)", module)
+        call = {"module": self._document.get("configuration", {}).get("root_module", {})}
+        for label in labels:
+            call = call.get("module", {}).get("module_calls", {}).get(label, {})
+        if not call:
+            return None
+        expression = call.get("expressions", {}).get(name, {"constant_value": []})
+        if "constant_value" in expression:
+            return [*(expression["constant_value"] or ())]
+        references = expression.get("references", ())
+        if len(labels) > 1 or len(references) != 1 or not references[0].startswith("var."):
+            return None
+        value = self._document.get("variables", {}).get(references[0].removeprefix("var."), {}).get("value")
+        return value if isinstance(value, list) and all(isinstance(each, str) for each in value) else None
+
+    def root_arguments(self, change: Change) -> set[str]:
+        """Return the arguments that the root module sets for one of its own resources."""
+        resources = self._document.get("configuration", {}).get("root_module", {}).get("resources", ())
+        return {
+            name
+            for resource in resources
+            if resource["address"] == change.address.partition("[")[0]
+            for name, expression in resource.get("expressions", {}).items()
+            if expression != {"constant_value": None}
+        }
+
+
+def destination_of(route: Json) -> str:
+    return next((route[key] for key in DESTINATION_KEYS if route.get(key)), "")
+
+
+def route_key(route: Json) -> RouteKey:
+    return route.get("route_table_id", ""), destination_of(route)
+
+
+def nat_target(route: Json) -> str:
+    """Return the NAT gateway or ENI to which a route leads, or an empty string."""
+    return route.get("nat_gateway_id") or route.get("network_interface_id") or ""
+
+
+def allocation_ids(gateway: Json) -> list[str]:
+    """Return those Elastic IPs of a NAT gateway that are known."""
+    return [each for each in (gateway.get("allocation_id"), *(gateway.get("secondary_allocation_ids") or ())) if each]
+
+
+def _address(values: Json) -> Address:
+    """Convert the attributes of the resource or of the data source, which names some differently."""
+    return Address(
+        id=values["id"],
+        public_ip=values.get("public_ip") or values["id"],
+        association_id=values.get("association_id") or "",
+        interface_id=values.get("network_interface") or values.get("network_interface_id") or "",
+        instance_id=values.get("instance") or values.get("instance_id") or "",
+        private_ip=values.get("private_ip") or "",
+    )
+
+
+def _parse(raw: Json) -> Change:
+    change = raw["change"]
+    return Change(
+        address=raw["address"],
+        previous_address=raw.get("previous_address", ""),
+        module=raw.get("module_address", ""),
+        type=raw["type"],
+        name=raw["name"],
+        actions=change["actions"],
+        before=change.get("before") or {},
+        after=change.get("after") or {},
+        unknown=change.get("after_unknown") or {},
+    )
+
+
+def _resources(module: Json) -> Iterator[Json]:
+    yield from module.get("resources", ())
+    for child in module.get("child_modules", ()):
+        yield from _resources(child)

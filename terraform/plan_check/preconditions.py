@@ -1,0 +1,249 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Check the preconditions of docs/migration-terraform.md that the plan alone shows.
+
+Each check yields a message for each problem.
+"""
+
+from __future__ import annotations
+
+import base64
+import gzip
+import re
+import zlib
+from collections import defaultdict
+from collections.abc import Collection, Iterator
+
+from _evernat_core import dependents
+from plan_check import state_tables, steps
+from plan_check.clusters import Cluster, clusters, is_of_cluster, released_addresses
+from plan_check.plan import Address, Change, Plan, allocation_ids, route_key
+
+MANUAL = "docs/migration-terraform.md"
+FAILOVER_TAGS = ("evernat:serves", "evernat:asked", "evernat:bypass")
+LIST_ROUTE = re.compile(r"aws_route\.clients(_of_zone)?\[\d+\]")
+
+
+def problems(plan: Plan, releasable: Collection[str], accepts_outage: bool) -> Iterator[str]:
+    yield from _losses(plan, releasable)
+    yield from gateway_problems(plan)
+    if not accepts_outage:
+        yield from _outages(plan)
+    yield from _moved_subnets(plan)
+    for cluster in clusters(plan):
+        yield from _missing_wait(plan, cluster)
+        yield from _removed_tags(plan, cluster)
+        yield from _renamed_zones(plan, cluster)
+    for takeover in steps.takeovers(plan):
+        if old := steps.cluster_with(plan, takeover.address.interface_id):
+            yield from _old_cluster(old, takeover)
+        else:
+            yield from _old_associations(plan, takeover.address)
+            yield from _old_user_data(plan, takeover.address)
+    yield from _replaced_old_instances(plan)
+
+
+def gateway_problems(plan: Plan) -> Iterator[str]:
+    """Yield why a new NAT gateway could fail even after its address is disassociated. No option accepts these."""
+    new = plan.new_gateways()
+    users = defaultdict(list)
+    for gateway in plan.of_type("aws_nat_gateway"):
+        for allocation_id in allocation_ids(gateway.after):
+            users[allocation_id].append(gateway)
+    addresses = plan.addresses()
+    for allocation_id, gateways in users.items():
+        if len(gateways) > 1 and any(each in new for each in gateways):
+            address = addresses[allocation_id].public_ip if allocation_id in addresses else allocation_id
+            yield (
+                f"{' and '.join(each.address for each in gateways)} would share {address}, but each NAT gateway needs"
+                f' its own address. Follow "With fewer addresses than route tables" in {MANUAL}.'
+            )
+    for cluster in steps.clusters_losing_to_gateways(plan):
+        wanted = {each for gateway in new for each in allocation_ids(gateway.after)}
+        if not cluster.hands_over and not _has_given_up(plan, cluster, wanted):
+            yield (
+                f"A new NAT gateway would get an egress IP of {cluster.module}, which does not hand it over. Keep the"
+                " module with hand_over = true, and remove it in the next step."
+            )
+
+
+def _has_given_up(plan: Plan, cluster: Cluster, wanted: set[str]) -> bool:
+    """Return whether a cluster neither has nor wants these addresses, although its state still names them."""
+    holders = {each.interface_id for each in plan.addresses().values() if each.id in wanted}
+    return not holders & cluster.interface_ids() and not wanted & cluster.planned_allocation_ids()
+
+
+def _losses(plan: Plan, releasable: Collection[str]) -> Iterator[str]:
+    for each in released_addresses(plan):
+        if (address := each.before["public_ip"]) not in releasable:
+            yield (
+                f"{each.address} would release {address} permanently. Keep it with a moved block, or pass"
+                f" --release {address} if nobody needs it."
+            )
+    for each in plan.lost_routes():
+        table, destination = route_key(each.before)
+        yield f"{each.address} would delete the route {destination} of {table}. Keep it with a moved block."
+
+
+def _outages(plan: Plan) -> Iterator[str]:
+    """Yield the outages that end with the `apply`. The module `clients` finds those that would last."""
+    tables = state_tables.current(plan)
+    for each in plan.deleted("aws_nat_gateway"):
+        routes = dependents.routes_to({each.before["id"]}, tables)
+        if interrupted := {*routes} - {*steps.unchanged(plan, routes)}:
+            names = " and ".join(sorted({route.table_id for route in interrupted}))
+            yield f"{each.address} would be deleted while {names} lead to it. Change these routes first, or pass --outage."
+    for occupied in steps.occupied_addresses(plan):
+        yield (
+            f'A new NAT gateway would fail, because {occupied.public_ip} is in use. Follow "To NAT gateways" in {MANUAL}.'
+        )
+
+
+def _moved_subnets(plan: Plan) -> Iterator[str]:
+    """Refuse a step that also changes the clients' route tables, which `apply` does before they have a working NAT."""
+    nats = [each.nat for each in steps.retirements(plan)] + [each.source for each in steps.handovers(plan)]
+    if not any(each.remains for each in clusters(plan)):
+        return
+    target_ids = {target_id for each in nats for target_id in each.target_ids}
+    client_tables = {each.table_id for each in dependents.routes_to(target_ids, state_tables.current(plan))}
+    for each in plan.of_type("aws_route_table_association"):
+        table = each.before.get("route_table_id")
+        if table in client_tables and each.after and each.after.get("route_table_id") != table:
+            yield (
+                f"{each.address} would move its subnet from {table} to another route table during the migration. Leave"
+                " single_nat_gateway and one_nat_gateway_per_az as they are, and change route tables in a separate step."
+            )
+
+
+def _missing_wait(plan: Plan, cluster: Cluster) -> Iterator[str]:
+    if not cluster.has_waits and any(each.module == cluster.module for each in plan.reroutings()):
+        yield (
+            f"{cluster.module} has rollout_timeout = 0, so it would switch the routes before its instances are ready."
+            " Remove rollout_timeout."
+        )
+
+
+def _removed_tags(plan: Plan, cluster: Cluster) -> Iterator[str]:
+    if cluster.hands_over:
+        return
+    for each in plan.of_type("aws_eip"):
+        if each.after.get("id") not in cluster.planned_allocation_ids() or each.unknown.get("tags") is True:
+            continue
+        removed = {*(each.before.get("tags") or ())} - {*(each.after.get("tags") or ())}
+        if names := [name for name in FAILOVER_TAGS if name in removed]:
+            yield (
+                f"{each.address} would lose the tag {' and '.join(names)}, which {cluster.module} needs for a failover."
+                f' Add the lifecycle block of "Keep an egress IP" in {MANUAL}.'
+            )
+
+
+def _renamed_zones(plan: Plan, cluster: Cluster) -> Iterator[str]:
+    """Refuse to replace a cluster's ENIs. A zone can be removed, but not in the switch from lists to zones."""
+    if not cluster.remains:
+        return
+    switches_to_zones = any(
+        each.previous_address.startswith(f"{cluster.module}.") and LIST_ROUTE.search(each.previous_address)
+        for each in cluster.resources("aws_route", "this")
+    )
+    interfaces = cluster.resources("aws_network_interface", "nat")
+    new_subnets = {each.after.get("subnet_id") for each in interfaces if each.is_created}
+    for each in interfaces:
+        if each.is_deleted and (switches_to_zones or each.before.get("subnet_id") in new_subnets):
+            yield (
+                f"{each.address} would be destroyed, and its clients would lose their NAT. Keep each zone's key, as"
+                f' "Switch from lists to zones" in {MANUAL} describes. For another topology, follow "Change the topology".'
+            )
+    for each in cluster.resources("aws_eip", "nat"):
+        if switches_to_zones and each.is_created:
+            yield (
+                f"{each.address} would give its zone a new egress IP. Keep the zones' keys, and move"
+                " external_nat_ip_ids to each zone's eip_allocation_ids."
+            )
+
+
+def _old_cluster(old: Cluster, takeover: steps.Takeover) -> Iterator[str]:
+    if not old.hands_over:
+        yield (
+            f"{takeover.cluster.module} would take {takeover.address.public_ip} from {old.module}, which does not hand it"
+            f" over. Keep {old.module} with hand_over = true, and remove it in the next step."
+        )
+    elif _is_reconfigured(old):
+        yield (
+            f"{old.module} would change its version or its settings while it hands over, when it cannot fail over."
+            " Apply that change first, and set only hand_over in this step."
+        )
+
+
+def _is_reconfigured(cluster: Cluster) -> bool:
+    collections = cluster.resources("aws_s3_object", "collection")
+    if any(each.before.get("content_base64") != each.after.get("content_base64") for each in collections):
+        return True
+    planned = cluster.planned_document()
+    return bool(planned) and planned.get("evernat_hosts") != cluster.current_document().get("evernat_hosts")
+
+
+def _old_associations(plan: Plan, address: Address) -> Iterator[str]:
+    """Refuse a configuration that still associates the address with the old NAT instance."""
+    for each in plan.of_type("aws_eip_association"):
+        if is_of_cluster(plan, each) or address.id not in (each.before.get("allocation_id"), each.after.get("allocation_id")):
+            continue
+        if each.actions != ["forget"]:
+            effect = "take back" if each.remains else "disassociate"
+            yield (
+                f"{each.address} would {effect} {address.public_ip}. Delete its block, and run:"
+                f" terraform state rm '{each.address}'"
+            )
+    for each in plan.of_type("aws_eip"):
+        arguments = sorted(plan.root_arguments(each) & {"instance", "network_interface"})
+        if arguments and each.before.get("id") == address.id:
+            yield f"{each.address} would take back {address.public_ip}. Remove its argument {' and '.join(arguments)}."
+
+
+def _old_user_data(plan: Plan, address: Address) -> Iterator[str]:
+    for each in plan.of_type("aws_launch_template"):
+        if not is_of_cluster(plan, each) and address.id.encode() in _decoded(each.after.get("user_data") or ""):
+            yield (
+                f"{each.address} names {address.id} in its user data, so the old instance's next boot would take back"
+                f" {address.public_ip}. With fck-nat, set eip_allocation_ids = []."
+            )
+
+
+def _decoded(user_data: str) -> bytes:
+    try:
+        data = base64.b64decode(user_data)
+        return gzip.decompress(data) if data.startswith(b"\x1f\x8b") else data
+    except (ValueError, OSError, EOFError, zlib.error):
+        return user_data.encode()
+
+
+def _replaced_old_instances(plan: Plan) -> Iterator[str]:
+    """Refuse to replace a NAT instance in the step that moves its clients: it has them until the cluster is ready."""
+    modules = {each.module for each in clusters(plan)}
+    old_ids = {each.source for each in plan.reroutings() if each.module in modules}
+    old_ids |= {each.address.interface_id for each in steps.takeovers(plan)}
+    old_ids = {each for each in old_ids if each.startswith("eni-") and not steps.cluster_with(plan, each)}
+    interfaces = [each for each in plan.of_type("aws_network_interface") if each.before.get("id") in old_ids]
+    old_ids |= {each.instance_id for each in plan.addresses().values() if each.interface_id in old_ids}
+    old_ids |= {each.get("instance_id") or "" for each in plan.existing("aws_route") if each.get("network_interface_id") in old_ids}
+    old_ids -= {""}
+    replaced = [each for each in plan.deleted("aws_instance", "aws_network_interface") if _ids_of(each) & old_ids]
+    for module in sorted({each.module for each in interfaces} - {""}):
+        replaced += _replaced_groups(plan, module)
+    for each in replaced:
+        yield (
+            f"{each.address} would replace or remove the old NAT instance, which has the clients until the cluster is"
+            " ready. Leave it unchanged until the next step. With fck-nat, set auto_rollout = false."
+        )
+
+
+def _ids_of(change: Change) -> set[str]:
+    return {change.before.get(key) or "" for key in ("id", "primary_network_interface_id")}
+
+
+def _replaced_groups(plan: Plan, module: str) -> Iterator[Change]:
+    """Yield a module's Auto Scaling groups that are destroyed, or that start an instance refresh."""
+    for each in plan.of_type("aws_autoscaling_group"):
+        has_new_template = each.before.get("launch_template") != each.after.get("launch_template")
+        is_refreshed = each.actions == ["update"] and has_new_template and each.after.get("instance_refresh")
+        if each.module == module and (each.is_deleted or is_refreshed):
+            yield each

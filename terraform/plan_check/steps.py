@@ -1,0 +1,178 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find what a plan does to NATs: which ones it retires, and between which ones it moves clients."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from _evernat_core import dependents
+from _evernat_core.routes import DEFAULT_ROUTE_CIDR
+from plan_check import state_tables
+from plan_check.clusters import Cluster, clusters
+from plan_check.plan import Address, Change, Plan, Rerouting, allocation_ids
+
+EVERYONE = (DEFAULT_ROUTE_CIDR,)
+
+
+class Nat(NamedTuple):
+    """A NAT gateway, a cluster or another NAT instance."""
+
+    name: str
+    target_ids: frozenset[str]  # by which routes lead to it
+    subnet_ids: tuple[str, ...]  # an empty string stands for a subnet that the plan does not show
+    admitted: tuple[str, ...] | None = EVERYONE  # None if the plan does not show its clients
+
+
+class Retirement(NamedTuple):
+    """A NAT that stops working. `fate` completes a sentence that begins with its name."""
+
+    nat: Nat
+    fate: str
+
+
+class Handover(NamedTuple):
+    """Clients that move from one NAT to another."""
+
+    source: Nat
+    successor: Nat
+
+
+class Takeover(NamedTuple):
+    """An Elastic IP that a cluster takes from another cluster, or from a NAT instance."""
+
+    cluster: Cluster
+    address: Address
+
+
+def retirements(plan: Plan) -> list[Retirement]:
+    found = [Retirement(_gateway(each), "would be deleted") for each in plan.deleted("aws_nat_gateway")]
+    for takeover in takeovers(plan):
+        found.append(Retirement(_holder(plan, takeover.address), f"would lose {takeover.address.public_ip}"))
+    for cluster in clusters_losing_to_gateways(plan):
+        found.append(Retirement(_current(cluster), "would lose its egress IP to a NAT gateway"))
+    found += _retired_by_unknown_addresses(plan)
+    found += _deleted_instances_in_use(plan)
+    return [*{each.nat: each for each in found}.values()]
+
+
+def handovers(plan: Plan) -> list[Handover]:
+    found = [
+        Handover(_nat_with(plan, rerouting.source), successor)
+        for rerouting in plan.reroutings()
+        for successor in _successors(plan, rerouting)
+    ]
+    return [each for each in dict.fromkeys(found) if each.source.name != each.successor.name]
+
+
+def takeovers(plan: Plan) -> list[Takeover]:
+    addresses = plan.addresses()
+    return [
+        Takeover(cluster, addresses[each])
+        for cluster in clusters(plan)
+        if not cluster.hands_over
+        for each in sorted(cluster.planned_allocation_ids() & addresses.keys())
+        if addresses[each].interface_id not in ("", *cluster.interface_ids(), *gateway_interface_ids(plan))
+    ]
+
+
+def clusters_losing_to_gateways(plan: Plan) -> list[Cluster]:
+    """Return the clusters with an egress IP that a new NAT gateway gets, even if it is already disassociated."""
+    wanted = {each for gateway in plan.new_gateways() for each in allocation_ids(gateway.after)}
+    return [each for each in clusters(plan) if each.current_allocation_ids() & wanted]
+
+
+def occupied_addresses(plan: Plan) -> list[Address]:
+    """Return the Elastic IPs that a new NAT gateway needs, and that something else has."""
+    addresses = plan.addresses()
+    wanted = [
+        each
+        for gateway in plan.new_gateways()
+        for each in allocation_ids(gateway.after)
+        if each in addresses and not _is_freed_by_replacement(gateway, addresses[each])
+    ]
+    return [addresses[each] for each in dict.fromkeys(wanted) if addresses[each].association_id]
+
+
+def gateway_interface_ids(plan: Plan) -> set[str]:
+    return {each.get("network_interface_id") or "" for each in plan.existing("aws_nat_gateway")} - {""}
+
+
+def cluster_with(plan: Plan, interface_id: str) -> Cluster | None:
+    return next((each for each in clusters(plan) if interface_id in each.interface_ids()), None)
+
+
+def unchanged(plan: Plan, routes: Iterable[dependents.Route]) -> list[dependents.Route]:
+    """Return the routes that the plan neither repoints nor deletes."""
+    changed = {each.key for each in plan.reroutings()} | plan.deleted_routes()
+    deleted_tables = plan.deleted_tables()
+    return [each for each in routes if each.key not in changed and each.table_id not in deleted_tables]
+
+
+def _is_freed_by_replacement(gateway: Change, address: Address) -> bool:
+    return gateway.actions == ["delete", "create"] and gateway.before.get("network_interface_id") == address.interface_id
+
+
+def _retired_by_unknown_addresses(plan: Plan) -> Iterator[Retirement]:
+    """Assume that an address that is not in the state belongs to the NAT instance whose routes its cluster gets."""
+    for cluster in clusters(plan):
+        if cluster.planned_allocation_ids() - cluster.current_allocation_ids() - plan.addresses().keys():
+            sources = {each.source for each in plan.reroutings() if each.module == cluster.module}
+            for source in sorted(sources - cluster.interface_ids()):
+                if source.startswith("eni-"):
+                    yield Retirement(_nat_with(plan, source), f"would lose its address to {cluster.module}")
+
+
+def _deleted_instances_in_use(plan: Plan) -> Iterator[Retirement]:
+    """Yield the instances and ENIs that are deleted although a route in the state still leads to them."""
+    tables = state_tables.current(plan)
+    for change in plan.deleted("aws_instance", "aws_network_interface"):
+        target_ids = frozenset({change.before.get("id", "")} - {""})
+        if unchanged(plan, dependents.routes_to(target_ids, tables)):
+            yield Retirement(Nat(change.address, target_ids, (change.before.get("subnet_id", ""),)), "would be deleted")
+
+
+def _successors(plan: Plan, rerouting: Rerouting) -> list[Nat]:
+    """Return the NATs to which a route may lead after `apply`."""
+    if rerouting.is_to_gateway and rerouting.target:
+        return [_nat_with(plan, rerouting.target)]
+    if rerouting.is_to_gateway and plan.new_gateways():
+        return [Nat(each.address, frozenset(), (each.after.get("subnet_id") or "",)) for each in plan.new_gateways()]
+    return [
+        _planned(each) for each in clusters(plan) if rerouting.module == each.module or rerouting.target in each.interface_ids()
+    ]
+
+
+def _nat_with(plan: Plan, target_id: str) -> Nat:
+    """Return the existing NAT that has this ID or ENI."""
+    if cluster := cluster_with(plan, target_id):
+        return _current(cluster)
+    for gateway in plan.of_type("aws_nat_gateway"):
+        if gateway.before.get("id") == target_id:
+            return _gateway(gateway)
+    subnet_id = plan.find(target_id, "aws_nat_gateway", "aws_network_interface").get("subnet_id") or ""
+    return Nat(target_id, frozenset({target_id}), (subnet_id,))
+
+
+def _holder(plan: Plan, address: Address) -> Nat:
+    """Return the NAT that has an address. An instance may get its clients on another ENI than the address's."""
+    nat = _nat_with(plan, address.interface_id)
+    if cluster_with(plan, address.interface_id) or not address.instance_id:
+        return nat
+    return nat._replace(name=address.instance_id, target_ids=nat.target_ids | {address.instance_id})
+
+
+def _gateway(change: Change) -> Nat:
+    return Nat(change.address, frozenset({change.before["id"]}), (change.before.get("subnet_id") or "",))
+
+
+def _current(cluster: Cluster) -> Nat:
+    admitted = tuple(cluster.current_clients() or EVERYONE)
+    return Nat(cluster.module, frozenset(cluster.interface_ids()), tuple(cluster.current_subnet_ids()), admitted)
+
+
+def _planned(cluster: Cluster) -> Nat:
+    clients = cluster.planned_clients()
+    admitted = None if clients is None else tuple(clients)
+    return Nat(cluster.module, frozenset(cluster.interface_ids()), tuple(cluster.planned_subnet_ids()), admitted)
