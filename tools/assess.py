@@ -16,6 +16,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
+from ipaddress import IPv4Network, collapse_addresses
 from typing import Any, NamedTuple
 
 import boto3
@@ -31,6 +32,7 @@ MONTH_HOURS, DAYS, PERIOD_SECONDS = 730, 14, 60
 CLOSED_SECONDS = 75  # how long a closed connection stays in the conntrack table
 MAX_INSTANCES = 8
 DEFAULT_ROUTE, NAT64_ROUTE = "0.0.0.0/0", "64:ff9b::/96"
+REMOTE_TARGET_KEYS = ("TransitGatewayId", "CoreNetworkArn")  # through these, other networks can use a NAT gateway
 
 
 class InstanceType(NamedTuple):
@@ -92,6 +94,12 @@ class Vpc:
         }
         return tables.get(subnet["SubnetId"]) or tables.get("main") or {"RouteTableId": "", "Routes": []}
 
+    def table_of_gateway(self, gateway: Json) -> Json:
+        """Return the table that routes a gateway's packets. A regional gateway has its own, and no subnet."""
+        if not is_regional(gateway):
+            return self.table_of(gateway)
+        return next((each for each in self.tables if each["RouteTableId"] == gateway.get("RouteTableId")), {})
+
     def zones_of(self, table_ids: Sequence[str]) -> list[str]:
         subnets = (each for each in self.subnets if self.table_of(each)["RouteTableId"] in table_ids)
         return sorted({each["AvailabilityZone"] for each in subnets})
@@ -131,11 +139,12 @@ class Site:
 
 
 class Proposal(NamedTuple):
-    """The cluster for a VPC. Costs are monthly."""
+    """The cluster for a VPC. Costs are monthly. `remote_clients` are the networks behind a transit gateway."""
 
     sites: list[Site]
     instance_type: InstanceType
     cost: float
+    remote_clients: list[str]
 
     @property
     def elastic_ips(self) -> int:
@@ -151,6 +160,34 @@ def is_public(gateway: Json) -> bool:
 
 def is_regional(gateway: Json) -> bool:
     return not gateway.get("SubnetId")  # an older boto3 omits AvailabilityMode
+
+
+def is_prefix_list(destination: str) -> bool:
+    return destination.startswith("pl-")
+
+
+def remote_clients(tables: Iterable[Json]) -> list[str]:
+    """Return the CIDRs and prefix lists that these tables of a NAT send to a transit gateway or Cloud WAN.
+
+    A test compares this and the next function with plugins/module_utils/_evernat_core/dependents.py.
+    """
+    destinations = (
+        route.get("DestinationCidrBlock") or route.get("DestinationPrefixListId")
+        for table in tables
+        for route in table.get("Routes", ())
+        if any(map(route.get, REMOTE_TARGET_KEYS)) and route.get("State") != "blackhole"
+    )
+    return [each for each in dict.fromkeys(destinations) if each and each != DEFAULT_ROUTE]
+
+
+def without_return_route(cidrs: Iterable[str], table: Json) -> list[str]:
+    """Return the remote clients that would get no replies from a NAT whose subnet has this route table."""
+    destinations = remote_clients([table])
+    if any(map(is_prefix_list, destinations)):
+        return []  # the list's contents are unknown, so it may match
+    local = [route.get("DestinationCidrBlock") for route in table["Routes"] if route.get("GatewayId") == "local"]
+    routed = [*collapse_addresses(IPv4Network(each) for each in (*destinations, *local) if each)]
+    return [each for each in cidrs if not any(map(IPv4Network(each).subnet_of, routed))]
 
 
 def gateway_cost(hours: float, gigabytes: float) -> float:
@@ -218,14 +255,31 @@ def propose(vpc: Vpc, gateways: Sequence[Json]) -> Proposal | str:
     if not chosen:
         return f"one instance cannot carry {gbits:.1f} Gbit/s and {connections:,.0f} connections"
     crossing = sum(gigabytes for _sites, gigabytes in placed)
-    return Proposal(sites, chosen, cluster_cost(chosen, egress_ips) + crossing * CROSS_AZ_GB)
+    cost = cluster_cost(chosen, egress_ips) + crossing * CROSS_AZ_GB
+    return Proposal(sites, chosen, cost, remote_clients(map(vpc.table_of_gateway, gateways)))
+
+
+def obstacles(vpc: Vpc, proposal: Proposal) -> Iterator[str]:
+    """Yield why settings for this cluster would cut off clients behind a transit gateway."""
+    for each in filter(is_prefix_list, proposal.remote_clients):
+        yield (
+            f"the prefix list {each} can use the NAT through a transit gateway, and a cluster accepts only CIDRs. List"
+            ' them as "Clients behind a transit gateway or VPN" in docs/networking.md describes'
+        )
+    cidrs = [each for each in proposal.remote_clients if not is_prefix_list(each)]
+    for subnet_id in dict.fromkeys(site.subnet_id for site in proposal.sites):
+        if missing := without_return_route(cidrs, vpc.table_of({"SubnetId": subnet_id})):
+            yield (
+                f"{subnet_id} has no route back to {', '.join(missing)}, which can use the NAT through a transit"
+                " gateway. Add the route, and run this again"
+            )
 
 
 # --- The report
 
 
 def report(vpc: Vpc, free_elastic_ips: int | None) -> tuple[list[str], Proposal | None]:
-    """Return the findings for a VPC, and the cluster if it is worth deploying."""
+    """Return the findings for a VPC, and the cluster if it is worth deploying and serves all clients."""
     used = [each for each in vpc.gateways if vpc.client_tables(each)]
     loads = [load for each in used for load in vpc.loads[each["NatGatewayId"]].values()]
     total, now = sum(loads, Load()), current_cost(vpc, used)
@@ -238,17 +292,25 @@ def report(vpc: Vpc, free_elastic_ips: int | None) -> tuple[list[str], Proposal 
         lines.append("Some traffic metrics are missing or zero, so the cost and the instance type may be too low.")
     proposal = propose(vpc, used)
     if isinstance(proposal, Proposal) and proposal.cost < now:
-        return [*lines, *describe(proposal, now, free_elastic_ips), *remarks(vpc)], proposal
+        lines += describe(proposal, now)
+        if found := [f"No settings: {each}." for each in obstacles(vpc, proposal)]:
+            return [*lines, *found, *remarks(vpc)], None
+        return [*lines, *describe_settings(proposal, free_elastic_ips), *remarks(vpc)], proposal
     reason = proposal if isinstance(proposal, str) else f"a cluster would cost ${proposal.cost:,.0f}"
     return [*lines, f"Keep the gateway{'s' * (len(used) > 1)}: {reason}.", *remarks(vpc)], None
 
 
-def describe(proposal: Proposal, now: float, free_elastic_ips: int | None) -> Iterator[str]:
+def describe(proposal: Proposal, now: float) -> Iterator[str]:
     first, second, *_others = proposal.sites
     topology = "multi-AZ" if second.tables else "single-AZ" if first.zone == second.zone else "standby in another AZ"
     instances = f"{len(proposal.sites)} x {proposal.instance_type.name}"
     yield f"Cluster: ${proposal.cost:,.0f} a month for {instances}, {topology}."
     yield f"Saving: ${round(now) - round(proposal.cost):,} a month."
+
+
+def describe_settings(proposal: Proposal, free_elastic_ips: int | None) -> Iterator[str]:
+    if proposal.remote_clients:
+        yield f"The clients include {', '.join(proposal.remote_clients)}, behind a transit gateway."
     needed = f"These settings need {proposal.elastic_ips} new Elastic IPs"
     if free_elastic_ips is None:
         yield f"{needed}. Your quota could not be read."
@@ -292,6 +354,8 @@ def ansible_settings(name: str, region: str, proposal: Proposal, nat64: bool) ->
     yield f"provision_instance_type: {proposal.instance_type.name}"
     yield "provision_replace_default_routes: true  # a run gives the clients new addresses; remove this line afterwards"
     yield from ["provision_nat64: true"] * nat64
+    if proposal.remote_clients:
+        yield f"provision_shared_client_cidrs: [{', '.join(proposal.remote_clients)}]"
     if second.tables:
         yield "provision_hosts:"
         for key, site in zip("abcdefgh", proposal.sites):
@@ -314,7 +378,10 @@ def terraform_settings(name: str, _region: str, proposal: Proposal, nat64: bool)
         tables = ", ".join(f'{table} = "{table}"' for table in site.tables)
         clients = f"route_tables = {{ {tables} }}" if tables else "standby = true"
         yield f'    {key} = {{ subnet_id = "{site.subnet_id}", {clients} }}'
-    yield from ("  }", "}")
+    yield "  }"
+    if proposal.remote_clients:
+        yield f"  shared_client_cidrs = {json.dumps(proposal.remote_clients)}"
+    yield "}"
 
 
 SETTINGS = {"terraform": terraform_settings, "ansible": ansible_settings}

@@ -5,12 +5,14 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 import sys
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 import pytest
+import yaml
 
 from lab import ROOT
 from lab.account import make_account
@@ -20,6 +22,7 @@ from tests.support.emulator.emulated_site import Site
 from tests.support.terraform.tofu import copy_module, tofu
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
+SPOKES = ["10.0.0.0/8", "172.16.0.0/12"]  # the first includes the VPC
 NAME = 'prod "${file("x")}" {{ 1 }} */\nprovision_name: evil\u2028x = 1'
 
 
@@ -38,6 +41,16 @@ def add_gateways(site: Site, gateways: int, zones: int) -> None:
         site.ec2.create_route(RouteTableId=zone.private_route_table_id, DestinationCidrBlock="0.0.0.0/0", **gateway)
 
 
+def add_spokes(site: Site) -> None:
+    transit = site.ec2.create_transit_gateway()["TransitGateway"]["TransitGatewayId"]
+    for table in site.ec2.describe_route_tables()["RouteTables"]:
+        if any(route.get("GatewayId", "").startswith("igw-") for route in table["Routes"]):
+            for cidr in SPOKES:
+                site.ec2.create_route(
+                    RouteTableId=table["RouteTableId"], DestinationCidrBlock=cidr, TransitGatewayId=transit
+                )
+
+
 @pytest.mark.parametrize(("gateways", "zones"), [(1, 1), (1, 3), (3, 3)], ids=["one-az", "one-gateway", "three-azs"])
 def test_it_only_reads_and_both_tools_accept_its_settings(tmp_path: Path, gateways: int, zones: int) -> None:
     for name in ("logs", "main"):
@@ -47,6 +60,9 @@ def test_it_only_reads_and_both_tools_accept_its_settings(tmp_path: Path, gatewa
     with Aws(AwsSettings(unseen=(), elastic_ip_quota=9)) as aws:
         site = Site(aws, tmp_path, (tmp_path / "key.pub").read_text())
         add_gateways(site, gateways, zones)
+        has_spokes = zones > 1
+        if has_spokes:
+            add_spokes(site)
         mark = aws.calls.mark()
         environment = {**access.environment(site.endpoint, aws.settings.region), "AWS_EC2_METADATA_DISABLED": "true"}
         for tool, file in (("ansible", "pair.yml"), ("terraform", "main/main.tf")):
@@ -54,6 +70,9 @@ def test_it_only_reads_and_both_tools_accept_its_settings(tmp_path: Path, gatewa
             (tmp_path / file).write_bytes(subprocess.check_output(command, env=environment, timeout=300))
         assert all(call.action.startswith(("Describe", "Get")) for call in aws.calls.since(mark))
         print((tmp_path / "main/main.tf").read_text())
+        for file in ("pair.yml", "main/main.tf"):
+            found = re.findall(r"shared_client_cidrs(?::| =) (.+)", (tmp_path / file).read_text())
+            assert [sorted(yaml.safe_load(each)) for each in found] == [SPOKES] * has_spokes
 
         checkip = json.dumps({"verify_egress_url": f"http://127.0.0.1:{site.egress.server_port}"})
         options = ("-e", f"@{tmp_path}/pair.yml", "-e", checkip)

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import itertools
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from types import SimpleNamespace
@@ -12,6 +13,7 @@ import pytest
 import yaml
 from botocore.exceptions import ClientError
 
+from _evernat_core import dependents
 from tools import assess
 
 ROOT = Path(__file__).parents[3]
@@ -76,10 +78,10 @@ class Aws:
         if call in self.denied:
             raise ClientError({"Error": {"Code": "AccessDenied"}}, call)
 
-    def output(self, *vpc_ids):
+    def output(self, *vpc_ids, tool="ansible"):
         account = assess.Account(self, self)
         account.now = NOW
-        return "\n".join(assess.format_lines(account, vpc_ids, "ansible"))
+        return "\n".join(assess.format_lines(account, vpc_ids, tool))
 
     def settings(self):
         return yaml.safe_load(self.output())
@@ -190,3 +192,78 @@ def test_a_missing_s3_endpoint_and_other_routes_are_pointed_out(aws):
     assert "S3 gateway endpoint to rtb-b first" in aws.output()
     assert "does not manage the route 192.0.2.0/24 of rtb-a" in aws.output()
     assert aws.settings()["provision_nat64"] is True
+
+
+# --- Clients behind a transit gateway
+
+SPOKES = {"DestinationCidrBlock": "172.16.0.0/12", "TransitGatewayId": "tgw-1"}
+LOCAL = {"DestinationCidrBlock": "10.0.0.0/16", "GatewayId": "local"}
+RETURN_ROUTES = [
+    SPOKES,
+    {"DestinationCidrBlock": "172.16.0.0/13", "TransitGatewayId": "tgw-1"},
+    {"DestinationCidrBlock": "172.24.0.0/13", "CoreNetworkArn": "arn:core"},
+    {"DestinationCidrBlock": "10.0.0.0/8", "TransitGatewayId": "tgw-1"},
+    {"DestinationCidrBlock": "10.1.0.0/16", "TransitGatewayId": "tgw-1"},
+    {"DestinationCidrBlock": "10.0.0.0/15", "TransitGatewayId": "tgw-1"},
+    {"DestinationCidrBlock": "192.168.0.0/16", "TransitGatewayId": "tgw-1", "State": "blackhole"},
+    {"DestinationCidrBlock": "192.168.1.0/24", "VpcPeeringConnectionId": "pcx-1"},
+    {"DestinationCidrBlock": "192.168.2.0/24", "GatewayId": "vgw-1"},
+    {"DestinationCidrBlock": "0.0.0.0/0", "TransitGatewayId": "tgw-1"},
+    {"DestinationIpv6CidrBlock": "2001:db8::/32", "TransitGatewayId": "tgw-1"},
+    {"DestinationPrefixListId": "pl-1", "TransitGatewayId": "tgw-1"},
+    {"DestinationPrefixListId": "pl-2", "GatewayId": "vpce-1"},
+]
+
+
+def test_the_rules_for_remote_clients_agree_with_the_collection():
+    singles = [{"Routes": [LOCAL, each]} for each in RETURN_ROUTES]
+    doubles = [{"Routes": [LOCAL, *each]} for each in itertools.combinations(RETURN_ROUTES, 2)]
+    for first, second in itertools.product(singles, doubles):
+        assert assess.remote_clients([first, second]) == dependents.remote_clients([first, second])
+        cidrs = [each for each in dependents.remote_clients([first]) if not each.startswith("pl-")]
+        assert assess.without_return_route(cidrs, second) == dependents.without_return_route(cidrs, second)
+
+
+@pytest.mark.parametrize("zones", ["a", "abc"])
+def test_the_settings_of_an_egress_vpc_serve_its_spokes(aws, zones):
+    for zone in zones:
+        aws.gateway(zone, zone)
+    assert "shared_client_cidrs" not in aws.output() + aws.output(tool="terraform")
+    aws.items["RouteTables"][0]["Routes"] += [SPOKES, {**SPOKES, "DestinationCidrBlock": "192.168.0.0/16"}]
+    assert aws.settings()["provision_shared_client_cidrs"] == ["172.16.0.0/12", "192.168.0.0/16"]
+    assert '\n  shared_client_cidrs = ["172.16.0.0/12", "192.168.0.0/16"]\n' in aws.output(tool="terraform")
+
+
+def test_a_private_tables_route_to_a_transit_gateway_adds_no_clients(aws):
+    aws.gateway("a", "a")
+    aws.items["RouteTables"][1]["Routes"].append(SPOKES)
+    assert "provision_shared_client_cidrs" not in aws.settings()
+
+
+def test_a_regional_gateway_has_its_return_routes_in_its_own_table(aws):
+    aws.gateway("r", "a", SubnetId="", RouteTableId="rtb-edge")
+    aws.add("RouteTables", RouteTableId="rtb-edge", Associations=[], Routes=[SPOKES])
+    assert "No settings: public-a has no route back to 172.16.0.0/12" in aws.output()
+    assert aws.settings() is None
+    aws.items["RouteTables"][0]["Routes"].append(SPOKES)
+    assert aws.settings()["provision_shared_client_cidrs"] == ["172.16.0.0/12"]
+
+
+@pytest.mark.parametrize("tool", ["ansible", "terraform"])
+def test_no_settings_if_the_standby_could_not_answer_the_spokes(aws, tool):
+    aws.gateway("a", "ac")
+    routes = [*aws.items["RouteTables"][0]["Routes"], SPOKES]
+    aws.add("RouteTables", RouteTableId="rtb-public", Associations=[{"SubnetId": "public-a"}], Routes=routes)
+    output = aws.output(tool=tool)
+    assert "No settings: public-c has no route back to 172.16.0.0/12" in output
+    assert all(line.startswith("#") for line in output.splitlines() if line)
+
+
+@pytest.mark.parametrize("tool", ["ansible", "terraform"])
+def test_no_settings_for_spokes_in_a_prefix_list(aws, tool):
+    aws.gateway("a", "a")
+    aws.items["RouteTables"][0]["Routes"].append({"DestinationPrefixListId": "pl-1", "TransitGatewayId": "tgw-1"})
+    output = aws.output(tool=tool)
+    assert "Saving: " in output
+    assert "No settings: the prefix list pl-1" in output
+    assert all(line.startswith("#") for line in output.splitlines() if line)
