@@ -5,7 +5,7 @@
     terraform plan -out=plan
     terraform show -json plan | python3 check_plan.py
 
-If the plan moves clients or retires a NAT, the check reads the VPC's route tables with the AWS CLI, if that is installed.
+If the plan moves clients or retires a NAT, the check reads the VPC's route tables with the AWS CLI, if installed.
 The exit code is 0 if the plan is safe, 1 if it is not, and 2 for bad input. docs/migration-terraform.md has the steps.
 """
 
@@ -83,7 +83,7 @@ def read_tables(plan: Plan, nats: Sequence[steps.Nat]) -> list[Json]:
 
 
 def client_problems(plan: Plan, ignored: Sequence[str], is_state_only: bool) -> list[str]:
-    nats = clients.affected_nats(plan)
+    nats = steps.affected_nats(plan)
     if not nats:
         return []
     if is_state_only or not aws_cli.is_installed():

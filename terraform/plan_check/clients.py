@@ -24,12 +24,6 @@ class Place(NamedTuple):
     vpc_id: str
 
 
-def affected_nats(plan: Plan) -> list[Nat]:
-    """Return the NATs that lose clients. Without any, the plan needs no route tables."""
-    nats = [each.nat for each in steps.retirements(plan)] + [each.source for each in steps.handovers(plan)]
-    return [*dict.fromkeys(nats)]
-
-
 def place_of(plan: Plan, nat: Nat) -> Place:
     related = [plan.find(each, *LOCATED_TYPES) for each in _related_ids(plan, nat)]
     regions = {_region_of(each) for each in related} - {""}
@@ -64,7 +58,7 @@ def _stranded_routes(plan: Plan, tables: Sequence[Json]) -> Iterator[str]:
 
 def _existing_routes(plan: Plan, tables: Sequence[Json]) -> Iterator[str]:
     """Refuse to create a route that leads to the old NAT: `apply` would fail after the address has moved."""
-    target_ids = {target_id for nat in affected_nats(plan) for target_id in nat.target_ids}
+    target_ids = {target_id for nat in steps.affected_nats(plan) for target_id in nat.target_ids}
     existing = {each.key for each in steps.unchanged(plan, dependents.routes_to(target_ids, tables))}
     for each in plan.added("aws_route"):
         if route_key(each.after) in existing:
@@ -104,13 +98,13 @@ def _admission_problem(client: str, handover: Handover) -> str:
     start = f"{client} can use the old NAT through a transit gateway"
     if client.startswith("pl-"):
         return (
-            f"The prefix list {start}, and {name} accepts only CIDRs. Add those that use the NAT to shared_client_cidrs,"
-            f" and pass {_ignoring([client])}."
+            f"The prefix list {start}, and {name} accepts only CIDRs. Add those that use the NAT to"
+            f" shared_client_cidrs, and pass {_ignoring([client])}."
         )
     if handover.successor.admitted is None:
         return (
-            f"{start}, and the plan does not show whether {name} admits it. Write shared_client_cidrs as a literal list,"
-            f" or pass {_ignoring([client])} if it is included or does not use the NAT."
+            f"{start}, and the plan does not show whether {name} admits it. Write shared_client_cidrs as a literal"
+            f" list, or pass {_ignoring([client])} if it is included or does not use the NAT."
         )
     return (
         f"{start}, but {name} would not admit it. Add it to shared_client_cidrs, or pass {_ignoring([client])} if it"
@@ -158,7 +152,9 @@ def _related_ids(plan: Plan, nat: Nat) -> list[str]:
 
 def _ids_in(table: Json) -> set[str]:
     subnets = (each.get("SubnetId") for each in table.get("Associations", ()))
-    targets = (each.get(key) for each in table["Routes"] for key in ("NatGatewayId", "NetworkInterfaceId", "InstanceId"))
+    targets = (
+        each.get(key) for each in table["Routes"] for key in ("NatGatewayId", "NetworkInterfaceId", "InstanceId")
+    )
     return {each for each in (table["RouteTableId"], *subnets, *targets) if each}
 
 

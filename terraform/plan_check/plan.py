@@ -22,6 +22,16 @@ DESTINATION_KEYS = {
     "ipv6_cidr_block": "DestinationIpv6CidrBlock",
     "destination_prefix_list_id": "DestinationPrefixListId",
 }
+TARGET_KEYS = {
+    "nat_gateway_id": "NatGatewayId",
+    "core_network_arn": "CoreNetworkArn",
+    "gateway_id": "GatewayId",
+    "transit_gateway_id": "TransitGatewayId",
+    "vpc_endpoint_id": "VpcEndpointId",
+    "vpc_peering_connection_id": "VpcPeeringConnectionId",
+    "network_interface_id": "NetworkInterfaceId",  # after the other kinds: see _planned_target
+    "instance_id": "InstanceId",
+}
 
 
 class Change(NamedTuple):
@@ -124,11 +134,12 @@ class Plan:
         found = []
         for key, change, before, after in self._route_changes():
             source = nat_target(before)
-            if after is None or not source or nat_target(after) == source:
+            if after is None or after == before or not source:
                 continue
-            # In an inline route, an unknown attribute is merely missing.
-            is_to_gateway = bool(after.get("nat_gateway_id")) or "nat_gateway_id" not in after
-            found.append(Rerouting(key, change.module, source, nat_target(after), is_to_gateway))
+            target = _planned_target(after)
+            if target != source:
+                is_to_gateway = bool(after.get("nat_gateway_id")) or "nat_gateway_id" not in after
+                found.append(Rerouting(key, change.module, source, target, is_to_gateway))
         return found
 
     def _route_changes(self) -> Iterator[tuple[RouteKey, Change, Json, Json | None]]:
@@ -189,6 +200,16 @@ def nat_target(route: Json) -> str:
 def allocation_ids(gateway: Json) -> list[str]:
     """Return those Elastic IPs of a NAT gateway that are known."""
     return [each for each in (gateway.get("allocation_id"), *(gateway.get("secondary_allocation_ids") or ())) if each]
+
+
+def _planned_target(route: Json) -> str:
+    """Return a route's target after `apply`, or an empty string if it is unknown.
+
+    The plan keeps the old network_interface_id next to a new target of another kind.
+    """
+    if "nat_gateway_id" not in route:
+        return ""
+    return next((route[key] for key in TARGET_KEYS if route.get(key) and key != "instance_id"), "")
 
 
 def _address(values: Json) -> Address:

@@ -92,26 +92,29 @@ def _outages(plan: Plan) -> Iterator[str]:
         routes = dependents.routes_to({each.before["id"]}, tables)
         if interrupted := {*routes} - {*steps.unchanged(plan, routes)}:
             names = " and ".join(sorted({route.table_id for route in interrupted}))
-            yield f"{each.address} would be deleted while {names} lead to it. Change these routes first, or pass --outage."
+            yield (
+                f"{each.address} would be deleted while {names} lead to it. Change these routes first, or pass"
+                " --outage."
+            )
     for occupied in steps.occupied_addresses(plan):
         yield (
-            f'A new NAT gateway would fail, because {occupied.public_ip} is in use. Follow "To NAT gateways" in {MANUAL}.'
+            f'A new NAT gateway would fail, because {occupied.public_ip} is in use. Follow "To NAT gateways" in'
+            f" {MANUAL}."
         )
 
 
 def _moved_subnets(plan: Plan) -> Iterator[str]:
     """Refuse a step that also changes the clients' route tables, which `apply` does before they have a working NAT."""
-    nats = [each.nat for each in steps.retirements(plan)] + [each.source for each in steps.handovers(plan)]
     if not any(each.remains for each in clusters(plan)):
         return
-    target_ids = {target_id for each in nats for target_id in each.target_ids}
+    target_ids = {target_id for each in steps.affected_nats(plan) for target_id in each.target_ids}
     client_tables = {each.table_id for each in dependents.routes_to(target_ids, state_tables.current(plan))}
     for each in plan.of_type("aws_route_table_association"):
         table = each.before.get("route_table_id")
         if table in client_tables and each.after and each.after.get("route_table_id") != table:
             yield (
                 f"{each.address} would move its subnet from {table} to another route table during the migration. Leave"
-                " single_nat_gateway and one_nat_gateway_per_az as they are, and change route tables in a separate step."
+                " single_nat_gateway and one_nat_gateway_per_az as they are, and change route tables in another step."
             )
 
 
@@ -151,7 +154,7 @@ def _renamed_zones(plan: Plan, cluster: Cluster) -> Iterator[str]:
         if each.is_deleted and (switches_to_zones or each.before.get("subnet_id") in new_subnets):
             yield (
                 f"{each.address} would be destroyed, and its clients would lose their NAT. Keep each zone's key, as"
-                f' "Switch from lists to zones" in {MANUAL} describes. For another topology, follow "Change the topology".'
+                f' "Switch from lists to zones" in {MANUAL} describes, or follow "Change the topology".'
             )
     for each in cluster.resources("aws_eip", "nat"):
         if switches_to_zones and each.is_created:
@@ -164,8 +167,8 @@ def _renamed_zones(plan: Plan, cluster: Cluster) -> Iterator[str]:
 def _old_cluster(old: Cluster, takeover: steps.Takeover) -> Iterator[str]:
     if not old.hands_over:
         yield (
-            f"{takeover.cluster.module} would take {takeover.address.public_ip} from {old.module}, which does not hand it"
-            f" over. Keep {old.module} with hand_over = true, and remove it in the next step."
+            f"{takeover.cluster.module} would take {takeover.address.public_ip} from {old.module}, which does not"
+            f" hand it over. Keep {old.module} with hand_over = true, and remove it in the next step."
         )
     elif _is_reconfigured(old):
         yield (
@@ -185,7 +188,10 @@ def _is_reconfigured(cluster: Cluster) -> bool:
 def _old_associations(plan: Plan, address: Address) -> Iterator[str]:
     """Refuse a configuration that still associates the address with the old NAT instance."""
     for each in plan.of_type("aws_eip_association"):
-        if is_of_cluster(plan, each) or address.id not in (each.before.get("allocation_id"), each.after.get("allocation_id")):
+        if is_of_cluster(plan, each) or address.id not in (
+            each.before.get("allocation_id"),
+            each.after.get("allocation_id"),
+        ):
             continue
         if each.actions != ["forget"]:
             effect = "take back" if each.remains else "disassociate"
@@ -224,7 +230,11 @@ def _replaced_old_instances(plan: Plan) -> Iterator[str]:
     old_ids = {each for each in old_ids if each.startswith("eni-") and not steps.cluster_with(plan, each)}
     interfaces = [each for each in plan.of_type("aws_network_interface") if each.before.get("id") in old_ids]
     old_ids |= {each.instance_id for each in plan.addresses().values() if each.interface_id in old_ids}
-    old_ids |= {each.get("instance_id") or "" for each in plan.existing("aws_route") if each.get("network_interface_id") in old_ids}
+    old_ids |= {
+        each.get("instance_id") or ""
+        for each in plan.existing("aws_route")
+        if each.get("network_interface_id") in old_ids
+    }
     old_ids -= {""}
     replaced = [each for each in plan.deleted("aws_instance", "aws_network_interface") if _ids_of(each) & old_ids]
     for module in sorted({each.module for each in interfaces} - {""}):

@@ -8,18 +8,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 from _evernat_core import routes
-from plan_check.plan import DESTINATION_KEYS, TABLE_TYPES, Json, Plan, destination_of
-
-TARGET_KEYS = {
-    "core_network_arn": "CoreNetworkArn",
-    "gateway_id": "GatewayId",
-    "instance_id": "InstanceId",
-    "nat_gateway_id": "NatGatewayId",
-    "network_interface_id": "NetworkInterfaceId",
-    "transit_gateway_id": "TransitGatewayId",
-    "vpc_endpoint_id": "VpcEndpointId",
-    "vpc_peering_connection_id": "VpcPeeringConnectionId",
-}
+from plan_check.plan import DESTINATION_KEYS, TABLE_TYPES, TARGET_KEYS, Json, Plan, destination_of
 
 
 def current(plan: Plan) -> list[Json]:

@@ -46,6 +46,12 @@ class Takeover(NamedTuple):
     address: Address
 
 
+def affected_nats(plan: Plan) -> list[Nat]:
+    """Return the NATs that lose clients. Without any, the plan needs no route tables."""
+    nats = [each.nat for each in retirements(plan)] + [each.source for each in handovers(plan)]
+    return [*dict.fromkeys(nats)]
+
+
 def retirements(plan: Plan) -> list[Retirement]:
     found = [Retirement(_gateway(each), "would be deleted") for each in plan.deleted("aws_nat_gateway")]
     for takeover in takeovers(plan):
@@ -111,7 +117,9 @@ def unchanged(plan: Plan, routes: Iterable[dependents.Route]) -> list[dependents
 
 
 def _is_freed_by_replacement(gateway: Change, address: Address) -> bool:
-    return gateway.actions == ["delete", "create"] and gateway.before.get("network_interface_id") == address.interface_id
+    return (
+        gateway.actions == ["delete", "create"] and gateway.before.get("network_interface_id") == address.interface_id
+    )
 
 
 def _retired_by_unknown_addresses(plan: Plan) -> Iterator[Retirement]:
@@ -140,7 +148,9 @@ def _successors(plan: Plan, rerouting: Rerouting) -> list[Nat]:
     if rerouting.is_to_gateway and plan.new_gateways():
         return [Nat(each.address, frozenset(), (each.after.get("subnet_id") or "",)) for each in plan.new_gateways()]
     return [
-        _planned(each) for each in clusters(plan) if rerouting.module == each.module or rerouting.target in each.interface_ids()
+        _planned(each)
+        for each in clusters(plan)
+        if rerouting.module == each.module or rerouting.target in each.interface_ids()
     ]
 
 

@@ -121,9 +121,9 @@ def check_outage(observations, addresses):
         assert (seen.addresses, seen.dead_flows) == ([address], [])
 
 
-def leave(run, addresses):
+def leave(run, addresses, step="leave"):
     """Go back to gateways. Terraform polls a new gateway about every ten seconds."""
-    observations = run.safe_step("leave")
+    observations = run.safe_step(step)
     check_outage(observations, addresses)
     assert all(max(seen.downtime, seen.udp_downtime) < GATEWAY_SECONDS + 60 for seen in observations)
     check_undisturbed(run.safe_step("left"), addresses)
@@ -169,6 +169,13 @@ def test_from_one_gateway_through_a_bypass_and_back(tmp_path):
         check_undisturbed(run.observe(lambda: manual.follow("bypass-finish")), kept)
         assert len(run.elastic_ips()) == 3
         leave(run, kept)
+
+
+def test_one_address_and_two_tables_go_to_one_gateway(tmp_path):
+    with migrating("tfshared", tmp_path, zones=2) as run:
+        run.start += migration.ONE_ADDRESS
+        run.apply()
+        leave(run, run.tofu.outputs()["vpc"]["addresses"] * 2, "leave_shared")
 
 
 @pytest.mark.parametrize("failover", [ELASTIC_IP, migration.FLOATING_ENI], ids=["elastic_ip", "floating_eni"])

@@ -179,30 +179,6 @@ def test_from_one_gateway_and_back(tmp_path: Path, has_outage: bool) -> None:
 # --- Accounts that differ from the manual's
 
 SPOKES = "172.16.0.0/12"
-ONE_ADDRESS = """
-resource "aws_eip" "egress" {
-  domain = "vpc"
-  lifecycle {
-    ignore_changes = [tags]
-  }
-}
-
-module "nat" {
-  source = "./evernat/terraform"
-  zones = {
-    a = {
-      subnet_id          = module.vpc.public_subnets[0]
-      eip_allocation_ids = [aws_eip.egress.id]
-      route_tables       = zipmap(["private-a", "private-b"], module.vpc.private_route_table_ids)
-    }
-    b = { subnet_id = module.vpc.public_subnets[1], standby = true }
-  }
-}
-
-output "vpc" {
-  value = { tables = module.vpc.private_route_table_ids, addresses = [aws_eip.egress.public_ip] }
-}
-"""
 
 
 def add_foreign_table(root: Account, **target: str) -> str:
@@ -231,7 +207,7 @@ def refusal_of(root: Account, step: str, check_options: str = "") -> str:
 def test_one_address_and_two_tables_go_to_one_gateway(tmp_path: Path) -> None:
     with account(tmp_path, quota=3) as root:
         vpc = START % (json.dumps(migration.AZS[:2]), 2, 2, "false")
-        root.start = vpc.partition("output")[0].replace("  enable_nat_gateway = true\n", "") + ONE_ADDRESS
+        root.start = vpc.partition("output")[0].replace("  enable_nat_gateway = true\n", "") + migration.ONE_ADDRESS
         root.steps = ()
         root.edit()
         root.apply()

@@ -40,6 +40,31 @@ module "nat" {
   }
 }
 """
+# A cluster with fewer addresses than route tables.
+ONE_ADDRESS = """
+resource "aws_eip" "egress" {
+  domain = "vpc"
+  lifecycle {
+    ignore_changes = [tags]
+  }
+}
+
+module "nat" {
+  source = "./evernat/terraform"
+  zones = {
+    a = {
+      subnet_id          = module.vpc.public_subnets[0]
+      eip_allocation_ids = [aws_eip.egress.id]
+      route_tables       = zipmap(["private-a", "private-b"], module.vpc.private_route_table_ids)
+    }
+    b = { subnet_id = module.vpc.public_subnets[1], standby = true }
+  }
+}
+
+output "vpc" {
+  value = { tables = module.vpc.private_route_table_ids, addresses = [aws_eip.egress.public_ip] }
+}
+"""
 OLD_INSTANCE = """
 resource "aws_eip" "egress" {
   domain = "vpc"

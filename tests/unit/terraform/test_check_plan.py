@@ -11,14 +11,9 @@ import sys
 import pytest
 
 from lab import ROOT
+from tests.support.terraform.plans import change
 
 ROUTE = {"route_table_id": "rtb-1", "destination_cidr_block": "0.0.0.0/0"}
-
-
-def change(address: str, *actions: str, before=None, after=None) -> dict:
-    *module, kind, name = address.partition("[")[0].split(".")
-    names = {"address": address, "module_address": ".".join(module), "type": kind, "name": name, "mode": "managed"}
-    return {**names, "change": {"actions": [*actions], "before": before, "after": after}}
 
 
 def run(*options: str, changes=(), raw: bytes | None = None) -> tuple[int, str]:
