@@ -78,18 +78,18 @@ def _remote_clients(plan: Plan, handover: Handover, tables: Sequence[Json], igno
     for client in dependents.not_admitted(clients, _normalized(successor.admitted or ()), vpc_cidrs):
         yield _admission_problem(client, handover)
     for subnet_id in successor.subnet_ids if clients else ():
-        if not subnet_id:
+        if not subnet_id and not successor.table_id:
             yield (
                 f"The plan does not show the subnet of {successor.name}, which needs a route back to"
                 f" {' and '.join(clients)}. Create the subnet and that route first, or pass {_ignoring(clients)} if it"
                 " has the route."
             )
-        elif table := routes.table_of(subnet_id, tables):
+        elif table := _table_of(successor, subnet_id, tables):
             for client in dependents.without_return_route(clients, state_tables.planned(plan, table)):
                 yield (
                     f"{successor.name} would get the clients {client} from behind a transit gateway, but"
-                    f" {table['RouteTableId']}, the route table of {subnet_id}, has no route back to them. Add that"
-                    f" route, or pass {_ignoring([client])} if they do not use the NAT."
+                    f" {table['RouteTableId']}, the route table of {subnet_id or successor.name}, has no route back"
+                    f" to them. Add that route, or pass {_ignoring([client])} if they do not use the NAT."
                 )
 
 
@@ -116,9 +116,14 @@ def _ignoring(clients: Iterable[str]) -> str:
     return " ".join(f"--ignore {each}" for each in clients)
 
 
+def _table_of(nat: Nat, subnet_id: str, tables: Sequence[Json]) -> Json:
+    """Return the table of one of a NAT's subnets or of a regional gateway, or an empty dictionary if it is unknown."""
+    return dependents.table_of_gateway({"SubnetId": subnet_id, "RouteTableId": nat.table_id}, tables)
+
+
 def _tables_of(nat: Nat, tables: Sequence[Json]) -> list[Json]:
     """Return the tables of a NAT's subnets. If a subnet is unknown, return all that a NAT's subnet could have."""
-    found = [routes.table_of(each, tables) if each else {} for each in nat.subnet_ids]
+    found = [_table_of(nat, each, tables) for each in nat.subnet_ids]
     if found and all(found):
         return found
     return [each for each in dependents.in_use(tables) if not routes.internet_route_problem(each["Routes"])]

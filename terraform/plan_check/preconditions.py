@@ -224,26 +224,34 @@ def _decoded(user_data: str) -> bytes:
 
 def _replaced_old_instances(plan: Plan) -> Iterator[str]:
     """Refuse to replace a NAT instance in the step that moves its clients: it has them until the cluster is ready."""
-    modules = {each.module for each in clusters(plan)}
-    old_ids = {each.source for each in plan.reroutings() if each.module in modules}
-    old_ids |= {each.address.interface_id for each in steps.takeovers(plan)}
-    old_ids = {each for each in old_ids if each.startswith("eni-") and not steps.cluster_with(plan, each)}
-    interfaces = [each for each in plan.of_type("aws_network_interface") if each.before.get("id") in old_ids]
-    old_ids |= {each.instance_id for each in plan.addresses().values() if each.interface_id in old_ids}
-    old_ids |= {
-        each.get("instance_id") or ""
-        for each in plan.existing("aws_route")
-        if each.get("network_interface_id") in old_ids
-    }
-    old_ids -= {""}
+    interface_ids = _old_interface_ids(plan)
+    old_ids = interface_ids | _instance_ids(plan, interface_ids)
     replaced = [each for each in plan.deleted("aws_instance", "aws_network_interface") if _ids_of(each) & old_ids]
-    for module in sorted({each.module for each in interfaces} - {""}):
+    modules = {each.module for each in plan.of_type("aws_network_interface") if each.before.get("id") in interface_ids}
+    for module in sorted(modules - {""}):  # the root module may have unrelated groups
         replaced += _replaced_groups(plan, module)
     for each in replaced:
         yield (
             f"{each.address} would replace or remove the old NAT instance, which has the clients until the cluster is"
             " ready. Leave it unchanged until the next step. With fck-nat, set auto_rollout = false."
         )
+
+
+def _old_interface_ids(plan: Plan) -> set[str]:
+    """Return the ENIs of other NAT instances whose routes or addresses a cluster gets."""
+    modules = {each.module for each in clusters(plan)}
+    sources = {each.source for each in plan.reroutings() if each.module in modules}
+    holders = {each.address.interface_id for each in steps.takeovers(plan)}
+    return {each for each in sources | holders if each.startswith("eni-") and not steps.cluster_with(plan, each)}
+
+
+def _instance_ids(plan: Plan, interface_ids: Collection[str]) -> set[str]:
+    """Return the instances that have these ENIs, as far as their addresses and routes show."""
+    found = {each.instance_id for each in plan.addresses().values() if each.interface_id in interface_ids}
+    for route in plan.existing("aws_route"):
+        if route.get("network_interface_id") in interface_ids:
+            found.add(route.get("instance_id") or "")
+    return found - {""}
 
 
 def _ids_of(change: Change) -> set[str]:

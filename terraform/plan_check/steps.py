@@ -23,6 +23,7 @@ class Nat(NamedTuple):
     target_ids: frozenset[str]  # by which routes lead to it
     subnet_ids: tuple[str, ...]  # an empty string stands for a subnet that the plan does not show
     admitted: tuple[str, ...] | None = EVERYONE  # None if the plan does not show its clients
+    table_id: str = ""  # of a regional gateway, which has no subnet
 
 
 class Retirement(NamedTuple):
@@ -145,13 +146,13 @@ def _successors(plan: Plan, rerouting: Rerouting) -> list[Nat]:
     """Return the NATs to which a route may lead after `apply`."""
     if rerouting.is_to_gateway and rerouting.target:
         return [_nat_with(plan, rerouting.target)]
-    if rerouting.is_to_gateway and plan.new_gateways():
+    # A cluster's own route can have an unknown gateway too, because of a possible bypass.
+    for cluster in clusters(plan):
+        if rerouting.module == cluster.module or rerouting.target in cluster.interface_ids():
+            return [_planned(cluster)]
+    if rerouting.is_to_gateway:
         return [Nat(each.address, frozenset(), (each.after.get("subnet_id") or "",)) for each in plan.new_gateways()]
-    return [
-        _planned(each)
-        for each in clusters(plan)
-        if rerouting.module == each.module or rerouting.target in each.interface_ids()
-    ]
+    return []
 
 
 def _nat_with(plan: Plan, target_id: str) -> Nat:
@@ -174,7 +175,9 @@ def _holder(plan: Plan, address: Address) -> Nat:
 
 
 def _gateway(change: Change) -> Nat:
-    return Nat(change.address, frozenset({change.before["id"]}), (change.before.get("subnet_id") or "",))
+    subnet_id = change.before.get("subnet_id") or ""
+    table_id = change.before.get("route_table_id") or ""
+    return Nat(change.address, frozenset({change.before["id"]}), (subnet_id,), table_id=table_id)
 
 
 def _current(cluster: Cluster) -> Nat:

@@ -134,6 +134,20 @@ def test_another_vpcs_spokes_do_not_count(workspace: Workspace) -> None:
     assert workspace.refusal(plans.taking_over()) == ""
 
 
+def test_a_regional_gateway_has_its_return_routes_in_its_own_table(workspace: Workspace) -> None:
+    workspace.set_tables(table("rtb-edge", "", {SPOKES: "tgw-1"}), table("rtb-a", "subnet-a", {}))
+    regional = kept("aws_nat_gateway.regional", id="nat-1", route_table_id="rtb-edge")
+    route = rerouted('module.nat.aws_route.this["a/a"]', "nat-1", "eni-")
+    assert "Add it to shared_client_cidrs" in workspace.refusal([*plans.cluster(address=""), regional, route])
+
+
+def test_a_clusters_route_with_an_unknown_gateway_leads_to_the_cluster(workspace: Workspace) -> None:
+    egress_vpc(workspace, SPOKES)
+    route = rerouted('module.nat.aws_route.this["a/a"]', "nat-1", "nat-")
+    changes = [*plans.cluster(address=""), route, created("aws_nat_gateway.other", subnet_id="subnet-1")]
+    assert "Add it to shared_client_cidrs" in workspace.refusal(changes)
+
+
 def test_a_prefix_list_must_be_accepted(workspace: Workspace) -> None:
     egress_vpc(workspace, "pl-1")
     assert "and pass --ignore pl-1" in workspace.refusal(plans.switching(clients=(SPOKES,)))
