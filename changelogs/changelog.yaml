@@ -385,13 +385,13 @@ releases:
       - With NAT64, turn off DNS64 in dual-stack client subnets. Earlier releases
         advised it, although it sends their IPv4 traffic through NAT64.
       bugfixes:
-      - With Elastic IP failover, ``trial`` could stop measuring a ``reboot`` or ``stop``
-        before the traffic had moved, and then reported no downtime.
       - During a failover or failback, ``verify``, ``site`` and the standby's periodic
         check could wrongly report that a node's role is denied ``DisassociateAddress``
         or ``DetachNetworkInterface``.
       - In a multi-AZ cluster, a node's drift checks take turns instead of calling
         EC2 at the same time.
+      - With Elastic IP failover, ``trial`` could stop measuring a ``reboot`` or ``stop``
+        before the traffic had moved, and then reported no downtime.
       deprecated_features:
       - The modules ``nat_host`` and ``nat_addresses``, and the filters ``address_problem``,
         ``cidr_problem``, ``cidrs_behind``, ``client_subnet_problem``, ``default_route_problem``
@@ -480,3 +480,55 @@ releases:
       name: nat_gateway_move
       namespace: ''
     release_date: '2026-12-31'
+  0.7.0:
+    changes:
+      breaking_changes:
+      - Terraform - Upgrade the module together with the collection. An ``apply``
+        of an earlier module removes the record of the routes that a bypass has moved.
+      - Terraform - ``check_plan.py`` needs the whole checkout. If the AWS CLI is
+        installed, a plan that moves clients needs ``ec2:DescribeRouteTables``, or
+        the option ``--state-only``.
+      - Update your copy of ``bypass-policy.json``, which now allows the tags ``evernat:bypass-routes-*``.
+        With the old policy a bypass works, but cannot record its routes.
+      bugfixes:
+      - A bypass could choose a gateway without a route back to the clients behind
+        a transit gateway, and failed on an Elastic IP that EC2 did not show yet.
+      - A repeated bypass ignored its options, and reported success even if its gateway
+        was deleted. It now moves the clients, and reuses its own Elastic IPs.
+      - After an interrupted ``to_nat_gateways``, ``site`` did not return the free
+        egress IP to a cluster with Elastic IP failover.
+      - An interrupted ``teardown`` could leave an address of ``provision_elastic_ips``
+        tagged, so that a run with other settings released it.
+      - Credentials that expired on the control node ended a playbook with a traceback.
+      - In a bypass and in ``to_nat_gateways``, one pending gateway delayed the other
+        Availability Zones.
+      - Terraform - The way back to NAT gateways cut off all clients if the cluster
+        had fewer egress IPs than private route tables. The plan check refuses that,
+        and the manual has steps for this layout.
+      - The manual's command blocks continued after an error.
+      - The settings that ``tools/assess.py`` printed omitted the clients behind a
+        transit gateway.
+      - With the settings of another VPC or account, ``teardown`` removed the cluster
+        of the same name, and released its egress IP.
+      minor_changes:
+      - A bypass and ``to_nat_gateways`` move every route that leads to the cluster,
+        whatever its table and destination. ``site`` returns them all when it ends
+        a bypass.
+      - A cutover is refused if it would cut off a network behind a transit gateway.
+        List it in ``provision_shared_client_cidrs`` or ``shared_client_cidrs``. If
+        it uses no NAT in the VPC, use ``provision_ignored_cidrs``, or ``--ignore``
+        of the plan check.
+      - An error begins with the clients that have no NAT, and the command that restores
+        it. ``finish_bypass`` fails while there are such clients.
+      - Terraform - The plan check reads all route tables of the VPC, and enforces
+        the preconditions of the manual. ``--outage`` no longer accepts a route that
+        loses its NAT permanently.
+      - The gateways and addresses of a bypass get the cluster's tags.
+      - The playbooks ``site``, ``bypass``, ``finish_bypass``, ``to_nat_gateways``
+        and ``teardown`` print the cluster's account, Region and VPC. They refuse
+        an ambiguous name, and settings that describe another place.
+      release_summary: Released on 2027-01-01. The commands that remove or reroute
+        are safe to repeat, and take all of a NAT's clients with them.
+    fragments:
+    - safe-commands.yml
+    release_date: '2027-01-01'

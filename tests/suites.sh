@@ -147,6 +147,7 @@ tests_of() {
     roles/*.py) mirror=tests/unit/roles/ ;;
     agent/__main__.py | playbooks/* | roles/*) echo tests/snapshots tests/packaging && return ;;
     terraform/host/*.py) echo tests/unit/terraform tests/emulator/terraform/test_host_programs.py tests/debian/test_saved_packages.py && return ;;
+    terraform/check_plan.py | terraform/plan_check/*.py) echo tests/unit/terraform/test_check_plan*.py && return ;;
     terraform/*) echo tests/emulator/terraform/test_{inputs,created_resources,module}.py && return ;;
     *) die "'$1' is neither a test nor shipped code. Name a test file, or a file in agent, playbooks, plugins, roles or terraform." ;;
   esac

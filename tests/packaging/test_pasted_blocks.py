@@ -18,7 +18,7 @@ from lab import ROOT
 from tests.support.docs import manual
 from tests.support.docs.shell import Result, paste
 
-PAGES = [ROOT / "README.md", ROOT / "terraform/README.md", *sorted(manual.DOCS.glob("*.md"))]
+PAGES = [ROOT / "README.md", *sorted(ROOT.glob("terraform/**/README.md")), *sorted(manual.DOCS.glob("*.md"))]
 FENCE = re.compile(r"^(?P<indent> *)```(?P<language>\w*)[^\n]*\n(?P<lines>.*?)^(?P=indent)```$", re.M | re.S)
 TEXT_TOOLS = ("awk", "cut", "sort", "tr", "wc", "xargs")  # the only programs that are no stubs
 # The commands that may run after an error. Every other command counts as a change.

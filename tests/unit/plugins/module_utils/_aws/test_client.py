@@ -9,6 +9,7 @@ import random
 from typing import Any
 from unittest import mock
 
+import botocore.credentials
 import botocore.exceptions
 import botocore.parsers
 import pytest
@@ -232,3 +233,11 @@ def test_pages_are_put_together() -> None:
     boto = mock.Mock()
     boto.describe_subnets.side_effect = [{"Subnets": ["a", "b"], "NextToken": "more"}, {"Subnets": ["c", "d"]}]
     assert make(boto)[0].request("describe_subnets")["Subnets"] == ["a", "b", "c", "d"]
+
+
+def test_credentials_that_have_expired_locally_are_an_ordinary_error() -> None:
+    past = {"access_key": "key", "secret_key": "secret", "token": "token", "expiry_time": "2020-01-01T00:00:00Z"}
+    credentials = botocore.credentials.RefreshableCredentials.create_from_metadata(past, lambda: past, "env")
+    ec2, _clock = make(mock.Mock(describe_addresses=credentials.get_frozen_credentials))
+    with pytest.raises(ApiError, match="^ExpiredToken: "):
+        ec2.request("describe_addresses")
