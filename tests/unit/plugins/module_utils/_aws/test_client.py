@@ -239,5 +239,5 @@ def test_credentials_that_have_expired_locally_are_an_ordinary_error() -> None:
     past = {"access_key": "key", "secret_key": "secret", "token": "token", "expiry_time": "2020-01-01T00:00:00Z"}
     credentials = botocore.credentials.RefreshableCredentials.create_from_metadata(past, lambda: past, "env")
     ec2, _clock = make(mock.Mock(describe_addresses=credentials.get_frozen_credentials))
-    with pytest.raises(ApiError, match="^ExpiredToken: "):
+    with pytest.raises(ApiError, match=r"^ExpiredToken: "):
         ec2.request("describe_addresses")
