@@ -17,11 +17,6 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 
 SITE = ""  # the owner of a cluster that the playbook `site` has created
 VPCS, SUBNETS, TABLES = "Vpcs", "Subnets", "RouteTables"  # keys of EC2's responses
-# The variables that say where a cluster is.
-PLACE_VARIABLES = (
-    "provision_vpc_id", "provision_vpc_tags", "provision_subnet_id", "provision_subnet_tags",
-    "provision_route_table_ids", "provision_route_table_tags", "provision_network", "provision_hosts",
-)  # fmt: skip
 
 
 class Mismatch(Refused):
