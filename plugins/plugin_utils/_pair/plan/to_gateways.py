@@ -165,6 +165,7 @@ class ToGateways:
         if slot.interface_id in self.pair.interface_ids:
             step = elastic_ips.associate(f"return {address['PublicIp']} to the cluster", address, *slot)
             if "refused" not in (yield step._replace(tolerates=[ANY_ERROR])):
-                self.rerouting.outage.end([route.key for route in self._routes_behind(address)])
+                restored = [route for route in self._routes_behind(address) if self.pair.clients.has_nat(route)]
+                self.rerouting.outage.end([route.key for route in restored])
                 message += " The address is back on the cluster."
         self.rerouting.errors.append(message)
