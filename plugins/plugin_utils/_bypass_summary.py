@@ -127,16 +127,16 @@ def _how_to_free(found: Bypass, used: Sequence[Route]) -> str:
     own = [route for route in used if route in clients.bypassed_routes]
     if not (clients.interfaces and own):
         return "First change their routes."
-    if not clients.routes_to_cluster:
+    if not clients.has_returned:
         return f"First {way_back(found, clients.bypass_id)}."
     return f"Other routes lead to the cluster again. Once it works, return these too:{_return_commands(found, own)}"
 
 
 def of_finish(found: Bypass) -> Iterator[str]:
     clients, cluster = found.clients, found.cluster
-    if clients.bypass_id and not clients.routes_to_cluster:
+    if clients.bypass_id and not clients.has_returned:
         fix = way_back(found, clients.bypass_id)
-        yield f"No route leads to the cluster, so it stays bypassed. To use it again, {fix}."
+        yield f"No route has returned to the cluster, so it stays bypassed. To use it again, {fix}."
     elif clients.bypass_id and (left := clients.bypassed_routes):
         yield (
             f"The bypass of {cluster.name} is finished, but {format_routes(route.key for route in left)} stay with your"

@@ -125,7 +125,7 @@ def leave(run, addresses, step="leave"):
     """Go back to gateways. Terraform polls a new gateway about every ten seconds."""
     observations = run.safe_step(step)
     check_outage(observations, addresses)
-    assert all(max(seen.downtime, seen.udp_downtime) < GATEWAY_SECONDS + 60 for seen in observations)
+    assert all(max(seen.downtime, seen.udp_downtime) < GATEWAY_SECONDS + 60 for seen in observations), observations
     check_undisturbed(run.safe_step("left"), addresses)
     assert run.elastic_ips().keys() == {*addresses}
 

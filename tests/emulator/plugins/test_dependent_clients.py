@@ -70,6 +70,15 @@ def test_finish_bypass_has_the_commands_for_routes_that_terraform_does_not_retur
     assert (unlisted_targets(account), account.gateways()) == ([eni] * 2, {})
 
 
+def test_a_table_that_is_added_during_a_bypass_does_not_end_it(account: Gateways) -> None:
+    account.build("floating_eni")
+    account.gateway(1)
+    account.moved()
+    account.add_table(NetworkInterfaceId=account.eni("nat"))
+    result = account.moved("finish_bypass")
+    assert (result["changed"], "stays bypassed" in result["summary"][0]) == (False, True)
+
+
 def test_a_cutover_does_not_forget_the_spokes(account: Gateways) -> None:
     account.gateway(0, *account.tables)
     account.add_spokes(0)

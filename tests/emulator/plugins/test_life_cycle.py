@@ -16,7 +16,7 @@ from lab.aws import Aws, AwsSettings
 from tests.support.life_cycle.account import FaultyAccount
 from tests.support.life_cycle.sequence import Sequence
 
-SAMPLE = "0-9"
+SAMPLE = "0-11"
 FIRST, _dash, LAST = (os.environ.get("EVERNAT_SEEDS") or SAMPLE).partition("-")
 
 

@@ -296,8 +296,8 @@
 
 - mutant: teardown releases a user-supplied Elastic IP
   file: plugins/plugin_utils/_pair/resources/elastic_ips.py
-  old: is_users or address.get("NetworkInterfaceId") not in own
-  new: is_users and address.get("NetworkInterfaceId") not in own
+  old: _is_listed(found, address) or address.get("NetworkInterfaceId") not in own
+  new: _is_listed(found, address) and address.get("NetworkInterfaceId") not in own
   test: tests/snapshots/test_calls.py::test_aws_calls[shared-interface]
 
 - mutant: teardown leaves a policy attached to the role, which IAM then refuses to delete

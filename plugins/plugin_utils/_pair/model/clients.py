@@ -71,6 +71,11 @@ class Clients:
         return [route for route in self.routes if route.target in self.interface_ids]
 
     @property
+    def has_returned(self) -> bool:
+        """Whether clients are back from the bypass. A route that was added to the cluster meanwhile does not count."""
+        return any(route.key in self.origins or not self.origins for route in self.routes_to_cluster)
+
+    @property
     def bypassed_routes(self) -> list[Route]:
         """The routes that lead to a NAT gateway instead of the cluster, whether or not it still exists."""
         return [route for route in self.routes if gateways.is_target(route) and self._is_bypassed(route)]

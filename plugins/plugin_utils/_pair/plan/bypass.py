@@ -245,7 +245,7 @@ def finish(found: Bypass, rerouting: reroute.Rerouting) -> Plan:
     clients = found.clients
     yield from concurrently(map(nat_gateways.delete, found.own_gateways))
     yield from concurrently(elastic_ips.release(each, is_in_use=False) for each in found.releasable_addresses)
-    resources = [*clients.interfaces, *found.egress_ips] if clients.routes_to_cluster else []
+    resources = [*clients.interfaces, *found.egress_ips] if clients.has_returned else []
     marked = [each for each in resources if bypass.TAG in tags_of(each)]
     yield reroute.unmark([*marked, *found.marked_in_vain])
     if clients.interfaces:
