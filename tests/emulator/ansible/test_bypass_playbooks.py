@@ -8,6 +8,7 @@ import json
 
 import pytest
 
+from lab.aws.settings import DEBIAN_13_AMI
 from tests.support.emulator.emulated_site import Site
 
 pytestmark = pytest.mark.slow
@@ -40,5 +41,12 @@ def test_the_inventory_of_a_filtered_terraform_cluster(site: Site) -> None:
     assert all(text in output for text in (gateway["NatGatewayAddresses"][0]["PublicIp"], "set end_bypass = "))
     assert f"{table} would lose" in play("finish_bypass", check=False)
     site.ec2.replace_route(**route)
+    assert f"The clients of {table} have no NAT" in play("finish_bypass", check=False)  # the ENI has no instance yet
+
+    launch = {"ImageId": DEBIAN_13_AMI, "InstanceType": "t3.small", "SubnetId": site.account.public_subnet_id}
+    instance = site.ec2.run_instances(MinCount=1, MaxCount=1, **launch)["Instances"][0]["InstanceId"]
+    site.ec2.attach_network_interface(NetworkInterfaceId=eni, InstanceId=instance, DeviceIndex=1)
+    egress_ip = site.ec2.allocate_address()["AllocationId"]
+    site.ec2.associate_address(AllocationId=egress_ip, NetworkInterfaceId=eni)
     play("finish_bypass")
-    assert site.ec2.describe_addresses()["Addresses"] == []
+    assert [each["AllocationId"] for each in site.ec2.describe_addresses()["Addresses"]] == [egress_ip]
