@@ -98,7 +98,11 @@ class ActionModule(RoleSettings, AwsAction):
         except Refused as refused:
             raise Refused(_bypass_summary.of_failure(start, str(refused))) from refused
         summary = [*_bypass_summary.of_bypass(start, self._task.check_mode)]
-        return {"steps": steps, "summary": summary, "warnings": [*start.warnings, *_bypass_summary.doubts(found)]}
+        return {
+            "steps": steps,
+            "summary": summary,
+            "warnings": [*start.warnings, *_bypass_summary.unrecorded_warnings(found)],
+        }
 
     def _finish(self, found: Bypass) -> dict[str, Any]:
         rerouting = Rerouting(found.clients)
@@ -119,7 +123,11 @@ class ActionModule(RoleSettings, AwsAction):
         except Refused as refused:
             raise Refused(outage.announce(str(refused), outage.repeat_or_bypass(found.cluster))) from refused
         summary = [*_bypass_summary.of_exit(plan, self._task.check_mode)]
-        return {"steps": steps, "summary": summary, "warnings": [*warnings, *_bypass_summary.doubts(found)]}
+        return {
+            "steps": steps,
+            "summary": summary,
+            "warnings": [*warnings, *_bypass_summary.unrecorded_warnings(found)],
+        }
 
     def _plan_exit(self, variables: Mapping[str, Any]) -> tuple[ToGateways, list[str]]:
         """Return the move to NAT gateways once it has passed all checks, and the warnings about the variables."""

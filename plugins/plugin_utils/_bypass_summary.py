@@ -11,7 +11,7 @@ from typing import Any
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways, outage
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.bypass import Bypass
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.extra_routes import format_routes, format_tables
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import format_routes, format_tables
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.bypass import Start
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.reroute import Rerouting
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.to_gateways import ToGateways
@@ -34,7 +34,7 @@ def way_back(found: Bypass, bypass_id: str) -> str:
 
 def of_bypass(start: Start, is_preview: bool) -> Iterator[str]:
     found = start.found
-    used = _gateways(start.rerouting, found.clients.routes or found.clients.doubtful_routes, is_preview)
+    used = _gateways(start.rerouting, found.clients.routes or found.clients.unrecorded_routes, is_preview)
     yield from _clients_and_gateways(used, is_preview)
     if start.rerouting.targets:
         yield "Their open connections break. Add these addresses wherever your egress IP is on an allow list."
@@ -50,13 +50,13 @@ def of_bypass(start: Start, is_preview: bool) -> Iterator[str]:
     yield f"Then run {FINISH}. It deletes the gateways that the bypass has created, which AWS bills until then."
 
 
-def doubts(found: Bypass) -> list[str]:
+def unrecorded_warnings(found: Bypass) -> list[str]:
     """Return a warning about the routes that a bypass without a record may have moved too."""
     clients = found.clients
-    if not (clients.routes and clients.doubtful_routes):
+    if not (clients.routes and clients.unrecorded_routes):
         return []
     return [
-        f"{format_tables(clients.doubtful_routes)} also use NAT gateways, and the bypass {clients.bypass_id} has not"
+        f"{format_tables(clients.unrecorded_routes)} also use NAT gateways, and the bypass {clients.bypass_id} has not"
         " recorded whether it has moved them. If they are this cluster's clients, run the bypass with them in"
         " bypass_route_table_ids."
     ]
@@ -66,13 +66,13 @@ def of_failure(start: Start, error: str) -> str:
     """Return the message for a bypass that has failed after its first step."""
     found = start.found
     fix = f"{outage.REPEAT}."
-    advice = "repeat the command."
     if start.lacks_gateway and (subnet_id := found.subnet_outside(found.chosen_zones)):
         fix = f"try another AZ: repeat the command with {_other_subnet(found, subnet_id)}"
-        advice = f"set bypass_subnet_ids to {fix}"
     billed = f" AWS bills {', '.join(start.billed)} until you run {FINISH}." if start.billed else ""
-    message = f"{error.rstrip('.')}.{billed} The bypass is not complete, so {advice}"
-    return start.rerouting.outage.announce(message, fix)
+    message = f"{error.rstrip('.')}.{billed}"
+    if start.rerouting.outage.routes:
+        return start.rerouting.outage.announce(message, fix)
+    return f"The bypass is not complete, so {fix}\n{message}"
 
 
 def _other_subnet(found: Bypass, subnet_id: str) -> str:
@@ -106,7 +106,8 @@ def _clients_and_gateways(used: Mapping[Route, AwsObject], is_preview: bool) -> 
 def finish_problems(found: Bypass) -> Iterator[str]:
     clients = found.clients
     if clients.interfaces and clients.cut_off_routes:
-        yield "Nothing was changed, because the bypass is still needed."
+        reason = "the bypass is still needed" if clients.bypass_id else "the cluster does not work"
+        yield f"Nothing was changed, because {reason}."
     for gateway in found.own_gateways:
         if used := gateways.routes_to(gateway, clients.tables):
             yield (
@@ -142,10 +143,10 @@ def of_finish(found: Bypass) -> Iterator[str]:
             f"The bypass of {cluster.name} is finished, but {format_routes(route.key for route in left)} stay with your"
             f" NAT gateways. To return them to the cluster:{_return_commands(found, left)}"
         )
-    elif clients.doubtful_routes:
+    elif clients.unrecorded_routes:
         yield (
-            f"The bypass of {cluster.name} is finished. {format_tables(clients.doubtful_routes)} use your NAT gateways."
-            " If the bypass has moved them, point them to the cluster's active ENI."
+            f"The bypass of {cluster.name} is finished. {format_tables(clients.unrecorded_routes)} use your NAT"
+            " gateways. If the bypass has moved them, point them to the cluster's active ENI."
         )
     elif clients.bypass_id or found.own_gateways or found.own_addresses:
         yield f"Nothing of the bypass of {cluster.name} remains after these steps."

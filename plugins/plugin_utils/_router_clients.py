@@ -12,10 +12,10 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from ipaddress import IPv4Network, IPv6Network, collapse_addresses, ip_network
-from typing import Any, TypeVar
+from ipaddress import collapse_addresses, ip_network
+from typing import Any
 
-Network = TypeVar("Network", IPv4Network, IPv6Network)
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import subtract
 
 
 def assign(services: Sequence[Mapping[str, Any]], clients: Sequence[str]) -> tuple[list[dict[str, Any]], list[str]]:
@@ -37,15 +37,3 @@ def assign(services: Sequence[Mapping[str, Any]], clients: Sequence[str]) -> tup
 
 def _networks(cidrs: Iterable[str]) -> list[Any]:
     return [ip_network(cidr, strict=False) for cidr in cidrs]
-
-
-def subtract(networks: list[Network], holes: Iterable[Network]) -> list[Network]:
-    """Return the parts of the networks that are in none of the holes."""
-    for hole in holes:
-        networks = [
-            part
-            for network in networks
-            if not network.subnet_of(hole)
-            for part in (network.address_exclude(hole) if hole.subnet_of(network) else [network])
-        ]
-    return networks

@@ -19,7 +19,7 @@ from ipaddress import IPv4Network, IPv6Address, IPv6Network
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import transit
-from ansible_collections.evernat.aws.plugins.plugin_utils._router_clients import subtract
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import subtract
 
 Settings = Mapping[str, Any]
 

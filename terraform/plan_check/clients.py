@@ -73,7 +73,7 @@ def _remote_clients(plan: Plan, handover: Handover, tables: Sequence[Json], igno
     """Yield why networks behind a transit gateway would have no NAT after their routes have moved."""
     source, successor = handover
     found = dependents.remote_clients(_tables_of(source, tables), source.admitted or steps.EVERYONE)
-    vpc_cidrs = _vpc_cidrs(tables)
+    vpc_cidrs = dependents.vpc_cidrs(tables)
     clients = _without(dependents.not_admitted(found, ignored, vpc_cidrs), ignored)
     for client in dependents.not_admitted(clients, _normalized(successor.admitted or ()), vpc_cidrs):
         yield _admission_problem(client, handover)
@@ -141,11 +141,6 @@ def _without(clients: Iterable[str], ignored: Collection[str]) -> list[str]:
 def _normalized(cidrs: Iterable[str]) -> list[str]:
     """Return CIDRs as the module understands its inputs. The plan has failed if one is invalid."""
     return [str(ipaddress.IPv4Network(each.strip(), strict=False)) for each in cidrs]
-
-
-def _vpc_cidrs(tables: Iterable[Json]) -> set[str]:
-    local = (route for table in tables for route in table["Routes"] if route.get("GatewayId") == "local")
-    return {each["DestinationCidrBlock"] for each in local if each.get("DestinationCidrBlock")}
 
 
 def _related_ids(plan: Plan, nat: Nat) -> list[str]:

@@ -179,25 +179,38 @@ def _run_step(step: Step, api: Api) -> AwsResponse:
             if not step.until or step.until(response):
                 return response
         except ApiError as error:
-            is_denied = _is_denied(error)
-            if ANY_ERROR in step.tolerates and _matches(step.awaits, error) and api.pause(RETRY_INTERVAL_SECONDS):
-                is_repeated = True
-                continue
-            if ANY_ERROR in step.tolerates or (_matches(step.tolerates, error) and not is_denied):
-                return {"refused": error.message or error.code, "code": error.code}
-            purpose = f". The call was needed to {step.text}" if step.text else ""
-            message = f"{step.permission} failed: {str(error).rstrip('.')}{purpose}"
-            if is_denied:
-                raise Denied(message, _missing_permission(step, error)) from error
-            is_transient = _matches(step.awaits, error) or NOT_YET_VISIBLE.search(str(error))
-            if not is_transient or not api.pause(RETRY_INTERVAL_SECONDS):
-                raise Refused(message) from error
+            if not _is_transient(step, error) or not api.pause(RETRY_INTERVAL_SECONDS):
+                return _give_up(step, error)
         else:
             if not api.pause(RETRY_INTERVAL_SECONDS):
                 if step.waits_for:
                     raise Refused(f"Timed out waiting for {step.waits_for}")
                 return response
         is_repeated = True
+
+
+def _is_tolerated(step: Step, error: ApiError) -> bool:
+    return ANY_ERROR in step.tolerates or (_matches(step.tolerates, error) and not _is_denied(error))
+
+
+def _is_transient(step: Step, error: ApiError) -> bool:
+    """Return whether the call is worth repeating. A step that tolerates any error waits only for those it names."""
+    if ANY_ERROR in step.tolerates:
+        return _matches(step.awaits, error)
+    if _is_tolerated(step, error) or _is_denied(error):
+        return False
+    return _matches(step.awaits, error) or bool(NOT_YET_VISIBLE.search(str(error)))
+
+
+def _give_up(step: Step, error: ApiError) -> AwsResponse:
+    """Return the response for an error that the step tolerates. Raise Denied or Refused for any other."""
+    if _is_tolerated(step, error):
+        return {"refused": error.message or error.code, "code": error.code}
+    purpose = f". The call was needed to {step.text}" if step.text else ""
+    message = f"{step.permission} failed: {str(error).rstrip('.')}{purpose}"
+    if _is_denied(error):
+        raise Denied(message, _missing_permission(step, error)) from error
+    raise Refused(message) from error
 
 
 def _send(step: Step, api: Api, is_repeated: bool) -> AwsResponse:

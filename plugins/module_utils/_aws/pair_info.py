@@ -209,6 +209,11 @@ def escape_filter(value: Any) -> str:
     return re.sub(r"([*?\\])", r"\\\1", str(value))
 
 
+def tag_filters(tags: Mapping[str, Any]) -> dict[str, str]:
+    """Return the EC2 filters that match resources with all of these tags."""
+    return {f"tag:{key}": escape_filter(value) for key, value in tags.items()}
+
+
 def release_parameters(address: Mapping[str, Any]) -> dict[str, str]:
     """Return the parameters for ReleaseAddress, which cannot find a Local Zone's Elastic IP by its ID alone."""
     group = address.get("NetworkBorderGroup") or ""

@@ -65,6 +65,12 @@ def table_of_gateway(gateway: AwsObject, tables: Iterable[AwsObject]) -> AwsObje
     return next((table for table in tables if table["RouteTableId"] == gateway.get("RouteTableId")), {})
 
 
+def vpc_cidrs(tables: Iterable[AwsObject]) -> set[str]:
+    """Return the IPv4 CIDRs of a VPC, which are the destinations of its tables' local routes."""
+    local = (route for table in tables for route in table.get("Routes", ()) if route.get("GatewayId") == "local")
+    return {route["DestinationCidrBlock"] for route in local if route.get("DestinationCidrBlock")}
+
+
 def remote_clients(
     nat_tables: Iterable[AwsObject], admitted: Sequence[str] = (routes.DEFAULT_ROUTE_CIDR,)
 ) -> list[str]:
@@ -77,7 +83,7 @@ def remote_clients(
     """
     found: list[str] = []
     for table in nat_tables:
-        outside = [each for each in admitted if uncovered(Cidr(each), _local_cidrs(table))]
+        outside = [each for each in admitted if uncovered(Cidr(each), map(Cidr, vpc_cidrs([table])))]
         for destination in _remote_destinations(table):
             if not _is_prefix_list(destination):
                 found += [_narrower(destination, each) for each in outside if Cidr(each).overlaps(Cidr(destination))]
@@ -86,12 +92,12 @@ def remote_clients(
     return [*dict.fromkeys(found)]
 
 
-def not_admitted(clients: Iterable[str], admitted: Collection[str], vpc_cidrs: Collection[str]) -> list[str]:
+def not_admitted(clients: Iterable[str], admitted: Collection[str], local_cidrs: Collection[str]) -> list[str]:
     """Return the remote clients that `admitted` does not cover. Both may have prefix list IDs.
 
     A route to a transit gateway often includes the VPC's own CIDRs, which do not arrive through it.
     """
-    covering = [Cidr(each) for each in (*admitted, *vpc_cidrs) if not _is_prefix_list(each)]
+    covering = [Cidr(each) for each in (*admitted, *local_cidrs) if not _is_prefix_list(each)]
     return [
         each for each in clients if each not in admitted and (_is_prefix_list(each) or uncovered(Cidr(each), covering))
     ]
@@ -102,7 +108,7 @@ def without_return_route(clients: Iterable[str], table: AwsObject) -> list[str]:
     destinations = _remote_destinations(table)
     if any(map(_is_prefix_list, destinations)):
         return []  # the list's contents are unknown, so it may match
-    return not_admitted(clients, destinations, [str(each) for each in _local_cidrs(table)])
+    return not_admitted(clients, destinations, vpc_cidrs([table]))
 
 
 def _target(route: AwsObject) -> str:
@@ -118,11 +124,6 @@ def _remote_destinations(table: AwsObject) -> list[str]:
         if any(map(route.get, REMOTE_TARGET_KEYS)) and route.get("State") != "blackhole"
         if not route.get("DestinationIpv6CidrBlock") and routes.destination(route) != routes.DEFAULT_ROUTE_CIDR
     ]
-
-
-def _local_cidrs(table: AwsObject) -> list[Cidr]:
-    local = (route for route in table.get("Routes", ()) if route.get("GatewayId") == "local")
-    return [Cidr(route["DestinationCidrBlock"]) for route in local if route.get("DestinationCidrBlock")]
 
 
 def _is_prefix_list(destination: str) -> bool:

@@ -14,10 +14,11 @@ from __future__ import annotations
 import ipaddress
 import re
 from collections.abc import Collection, Iterable, Mapping
-from typing import Any
+from typing import Any, TypeVar
 
 AwsObject = Mapping[str, Any]
 Cidr = ipaddress.IPv4Network
+Network = TypeVar("Network", ipaddress.IPv4Network, ipaddress.IPv6Network)
 
 DEFAULT_ROUTE_CIDR = "0.0.0.0/0"
 NAT64_PREFIX = "64:ff9b::/96"
@@ -145,14 +146,18 @@ def _leads_back(route: AwsObject) -> bool:
 
 
 def uncovered(network: Cidr, cidrs: Iterable[Cidr]) -> list[Cidr]:
-    """Return the parts of a network that none of the CIDRs cover."""
-    missing = [network]
-    for cidr in cidrs:
-        missing = [part for each in missing for part in _without(each, cidr)]
-    return sorted(missing)
+    """Return the parts of a network that none of the CIDRs cover, in ascending order."""
+    return sorted(subtract([network], cidrs))
 
 
-def _without(network: Cidr, cidr: Cidr) -> Iterable[Cidr]:
-    if network.subnet_of(cidr):
+def subtract(networks: list[Network], holes: Iterable[Network]) -> list[Network]:
+    """Return the parts of the networks that are in none of the holes."""
+    for hole in holes:
+        networks = [part for network in networks for part in _without(network, hole)]
+    return networks
+
+
+def _without(network: Network, hole: Network) -> Iterable[Network]:
+    if network.subnet_of(hole):
         return []
-    return network.address_exclude(cidr) if cidr.subnet_of(network) else [network]
+    return network.address_exclude(hole) if hole.subnet_of(network) else [network]

@@ -99,10 +99,8 @@ def test_new_resources_have_the_users_tags_even_without_the_settings(account: Ga
         assert (tags["cost-center"], tags["ticket"], "evernat:pair" in tags) == ("7", "12", False)
 
 
-def test_a_policy_without_the_record_still_allows_a_bypass(account: Gateways, monkeypatch) -> None:
-    account.build("elastic_ip")
-    account.gateway(0)
-    answer, account.variables = account._answer, BY_NAME
+def deny_the_record(account: Gateways, monkeypatch: pytest.MonkeyPatch) -> None:
+    answer = account._answer
 
     def with_the_released_policy(api, operation, timeout, parameters):
         if operation == "create_tags" and parameters["Tags"][0]["Key"] != "evernat:bypass":
@@ -110,10 +108,63 @@ def test_a_policy_without_the_record_still_allows_a_bypass(account: Gateways, mo
         return answer(api, operation, timeout, parameters)
 
     monkeypatch.setattr(account, "_answer", with_the_released_policy)
+
+
+def test_a_policy_without_the_record_still_allows_a_bypass(account: Gateways, monkeypatch) -> None:
+    account.build("elastic_ip")
+    account.gateway(0)
+    account.variables = BY_NAME
+    deny_the_record(account, monkeypatch)
     [tables] = re.findall(r"add -e bypass_route_table_ids=(\S+)", account.moved()["warnings"][0])
     assert f"-e bypass_route_table_ids={tables}" in account.refused_move(bypass_subnet_ids=account.subnets[1])
     account.moved(bypass_subnet_ids=account.subnets[1], bypass_route_table_ids=tables)
     assert account.zones_in_use() == [1] * 3
+
+
+def test_a_table_without_a_record_follows_once_the_user_names_it(account: Gateways, monkeypatch) -> None:
+    account.build("floating_eni")
+    unlisted = account.add_table(NetworkInterfaceId=account.eni("nat"))
+    account.gateway(0)
+    deny_the_record(account, monkeypatch)
+    account.moved()
+    warning = account.moved(bypass_subnet_ids=account.subnets[1])["warnings"][-1]
+    assert re.fullmatch(f"{unlisted} also use NAT gateways.* with them in bypass_route_table_ids.", warning)
+    assert account.zones_in_use() == [1, 1, 1, 0]
+    account.moved(bypass_subnet_ids=account.subnets[1], bypass_route_table_ids=unlisted)
+    assert account.zones_in_use() == [1] * 4
+
+
+def test_a_bypass_that_could_not_tag_the_cluster_is_completed_as_it_advises(account: Gateways) -> None:
+    account.build("elastic_ip")
+    account.gateway(0)
+    settings = account.variables
+    account.variables = BY_NAME
+    account.aws.faults.add(Fault("error", "CreateTags", count=2, code="UnauthorizedOperation"))
+    [tables] = re.findall(r"repeat the command with -e bypass_route_table_ids=(\S+)", account.moved()["warnings"][0])
+    assert account.moved(bypass_route_table_ids=tables)["warnings"] == []
+    account.variables = settings
+    addresses = account.public_addresses()
+    account.site()
+    account.switch(**account.homes)
+    assert account.public_addresses() == addresses
+
+
+def test_finish_bypass_fails_while_ec2_still_shows_an_address(account: Gateways, monkeypatch) -> None:
+    account.build("floating_eni")
+    addresses = account.elastic_ips()
+    account.moved()
+    account.end_bypass()
+    answer = account._answer
+
+    def without_release(api, operation, timeout, parameters):
+        return {} if operation == "release_address" else answer(api, operation, timeout, parameters)
+
+    with monkeypatch.context() as patch:
+        patch.setattr("tests.support.snapshots.calls.MOST_PAUSES", 2000)
+        patch.setattr(account, "_answer", without_release)
+        assert account.move("finish_bypass")["msg"].endswith("are gone. Repeat the command")
+    account.moved("finish_bypass")
+    assert account.elastic_ips() == addresses
 
 
 @pytest.mark.parametrize(

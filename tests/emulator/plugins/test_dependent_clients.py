@@ -79,6 +79,35 @@ def test_a_table_that_is_added_during_a_bypass_does_not_end_it(account: Gateways
     assert (result["changed"], "stays bypassed" in result["summary"][0]) == (False, True)
 
 
+def test_site_repairs_an_unlisted_route_that_verify_finds_without_its_gateway(account: Gateways) -> None:
+    account.build("floating_eni")
+    eni = account.eni("nat")
+    add_unlisted_routes(account, eni)
+    gateway = account.gateway(1)
+    account.moved()
+    account.delete_gateway(gateway)
+    assert f"NAT gateway for {PARTNER} ({account.tables[-2]}) and" in str(account.run("nat_pair_verify"))
+    account.site()
+    account.switch(**account.homes)
+    assert unlisted_targets(account) == [eni] * 2
+    assert "is gone" not in str(account.run("nat_pair_verify"))
+
+
+def test_spokes_in_a_prefix_list_are_admitted_as_the_refusal_advises(account: Gateways) -> None:
+    account.gateway(0, *account.tables)
+    entries = [{"Cidr": SPOKES}]
+    created = account.ec2.create_managed_prefix_list(
+        PrefixListName="spokes", Entries=entries, MaxEntries=1, AddressFamily="IPv4"
+    )
+    prefix_list = created["PrefixList"]["PrefixListId"]
+    account.add_spokes(0, destination=prefix_list)
+    account.describe("elastic_ip")
+    account.set(replace_default_routes=True)
+    assert re.fullmatch(f"{prefix_list} can use nat-.* and its ID in the second.", account.refusal())
+    account.set(shared_client_cidrs=[SPOKES], ignored_cidrs=[prefix_list])
+    assert SPOKES in account.site()["hosts"][0]["variables"]["router_client_cidrs"]
+
+
 def test_a_cutover_does_not_forget_the_spokes(account: Gateways) -> None:
     account.gateway(0, *account.tables)
     account.add_spokes(0)

@@ -105,9 +105,10 @@ class Gateways(Migration):
     def add_spokes(self, *zones: int, destination: str = SPOKES) -> None:
         """Give these public subnets a route back to networks behind a transit gateway."""
         transit = self.ec2.create_transit_gateway()["TransitGateway"]["TransitGatewayId"]
+        key = "DestinationPrefixListId" if destination.startswith("pl-") else "DestinationCidrBlock"
         for zone in zones:
             table = self.aws.snapshot().subnets[self.subnets[zone]].route_table_id
-            self.ec2.create_route(RouteTableId=table, DestinationCidrBlock=destination, TransitGatewayId=transit)
+            self.ec2.create_route(RouteTableId=table, TransitGatewayId=transit, **{key: destination})
 
     def zones_in_use(self) -> list[int]:
         """Return the number of the AZ in which each table's gateway is."""

@@ -17,7 +17,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import REVISION_TAG
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, is_live
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import join_words
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import join_words
 
 AwsObject = Mapping[str, Any]
 UPGRADE_HINT = f"Run `terraform apply` with the current module, which adds the tag {OWNER_TAG}, and try again."

@@ -20,8 +20,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import b
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.clients import Clients
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.extra_routes import format_tables
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity, Selector
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import format_tables
 
 AwsObject = Mapping[str, Any]
 RESERVED_TAG_PREFIXES = ("aws:", "evernat:")
@@ -301,15 +301,15 @@ class Bypass:
             yield f"{cluster.vpc_id} has no public subnet for a NAT gateway. Restore the route to its internet gateway."
         if clients.routes:
             return
-        doubtful = clients.doubtful_routes
-        if not doubtful:
+        unrecorded = clients.unrecorded_routes
+        if not unrecorded:
             yield (
                 f"No route of {cluster.vpc_id} leads to the cluster {cluster.name}. If the clients' default routes are"
                 " missing or blackholes, list their tables in bypass_route_table_ids."
             )
-        elif self.request.names_targets or not all(map(clients.has_nat, doubtful)):
+        elif self.request.names_targets or not all(map(clients.has_nat, unrecorded)):
             yield (
-                f"The bypass {clients.bypass_id} has not recorded which of {format_tables(doubtful)} it has moved. Name"
-                " the cluster's tables, and repeat the command:"
-                f" -e bypass_route_table_ids={','.join(route.table_id for route in doubtful)}"
+                f"The bypass {clients.bypass_id} has not recorded which of {format_tables(unrecorded)} it has moved."
+                " Name the cluster's tables, and repeat the command:"
+                f" -e bypass_route_table_ids={','.join(route.table_id for route in unrecorded)}"
             )

@@ -81,7 +81,7 @@ class Clients:
         return [route for route in self.routes if gateways.is_target(route) and self._is_bypassed(route)]
 
     @property
-    def doubtful_routes(self) -> list[Route]:
+    def unrecorded_routes(self) -> list[Route]:
         """The default routes to NAT gateways that a bypass without a record may have taken, or may not."""
         if not self.bypass_id or self.origins:
             return []
@@ -123,11 +123,16 @@ class Clients:
             return True
         if route.key in self._recorded_by_others:
             return False
-        if self._follows_default_route(route):
-            is_listed = route.table_id in self.listed_ids and bool(self.bypass_id or not self.interfaces)
-            if is_listed or route.table_id in self.named_ids:
-                return True
+        if route.table_id in self._presumed_table_ids and self._follows_default_route(route):
+            return True
         return not self.origins and route.target in self._unshared_gateway_ids
+
+    @property
+    def _presumed_table_ids(self) -> list[str]:
+        """The tables that count as bypassed without a record. Before a cutover, the listed ones are not."""
+        if self.bypass_id or not self.interfaces:
+            return [*self.named_ids, *self.listed_ids]
+        return [*self.named_ids]
 
     def _follows_default_route(self, route: Route) -> bool:
         """Return whether a route is the default route, or a NAT64 route that probably moved with it."""
@@ -203,11 +208,16 @@ class Clients:
         return dependents.without_return_route(self.remote_clients, table) if table else []
 
 
+def admitted_cidrs(interfaces: Iterable[AwsObject], groups: Iterable[AwsObject]) -> list[str]:
+    """Return the networks from which a cluster's forwarding ENIs accept all protocols."""
+    used = {group["GroupId"] for each in interfaces for group in each["Groups"]}
+    rules = firewalls.rules(each for each in groups if each["GroupId"] in used)
+    return [str(rule.cidr) for rule in rules if rule.cidr and rule.protocol == firewalls.EVERY_PROTOCOL]
+
+
 def remote_clients_of(
     interfaces: Collection[AwsObject], groups: Iterable[AwsObject], tables: Collection[AwsObject]
 ) -> list[str]:
     """Return the networks outside the VPC that a cluster's forwarding ENIs admit, and have a route back to."""
-    used = {group["GroupId"] for each in interfaces for group in each["Groups"]}
-    rules = firewalls.rules(each for each in groups if each["GroupId"] in used)
-    admitted = [str(rule.cidr) for rule in rules if rule.cidr and rule.protocol == firewalls.EVERY_PROTOCOL]
-    return dependents.remote_clients([routes.table_of(each["SubnetId"], tables) for each in interfaces], admitted)
+    nat_tables = [routes.table_of(each["SubnetId"], tables) for each in interfaces]
+    return dependents.remote_clients(nat_tables, admitted_cidrs(interfaces, groups))

@@ -25,8 +25,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes i
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.clients import remote_clients_of
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.extra_routes import format_routes, format_tables
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Pair, Slot
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import format_routes, format_tables
 
 PREFIX_LIST_HINT = " For a prefix list, put its networks in the first variable, and its ID in the second."
 

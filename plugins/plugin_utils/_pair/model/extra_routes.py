@@ -14,6 +14,7 @@ from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import dependents, routes
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import format_routes
 
 AwsObject = Mapping[str, Any]
 NAT64_HINT = (
@@ -66,15 +67,6 @@ def blackhole_warnings(tables: Collection[AwsObject], client_table_ids: Collecti
     if not dead:
         return []
     return [f"The clients' packets to {format_routes(dead)} are lost, because the route's target is gone.{_hint(dead)}"]
-
-
-def format_tables(found: Iterable[dependents.Route]) -> str:
-    *others, last = dict.fromkeys(route.table_id for route in found)
-    return f"{', '.join(others)} and {last}" if others else last
-
-
-def format_routes(found: Iterable[tuple[str, str]]) -> str:
-    return " and ".join(f"{destination} ({table})" for table, destination in found)
 
 
 def _hint(found: Iterable[tuple[str, str]]) -> str:

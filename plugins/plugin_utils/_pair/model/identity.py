@@ -13,7 +13,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import PAIR_TAG, escape_filter
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import PAIR_TAG, escape_filter, tag_filters
 
 SITE = ""  # the owner of a cluster that the playbook `site` has created
 VPCS, SUBNETS, TABLES = "Vpcs", "Subnets", "RouteTables"  # keys of EC2's responses
@@ -87,8 +87,7 @@ def references(wanted: Mapping[str, Any]) -> list[Reference]:
         found += [Reference("provision_hosts", TABLES, each) for each in host.get("route_table_ids") or ()]
     for kind, key in ((VPCS, "vpc_tags"), (SUBNETS, "subnet_tags"), (TABLES, "route_table_tags")):
         if wanted.get(key):
-            filters = {f"tag:{tag}": escape_filter(value) for tag, value in wanted[key].items()}
-            found.append(Reference(f"provision_{key}", kind, filters=filters))
+            found.append(Reference(f"provision_{key}", kind, filters=tag_filters(wanted[key])))
     if cidr := (wanted.get("network") or {}).get("cidr"):
         filters = {"tag:Name": escape_filter(wanted["name"]), "cidr": cidr}
         found.append(Reference("provision_network", VPCS, filters=filters))

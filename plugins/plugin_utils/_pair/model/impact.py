@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import leads_nowhere
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.cutover import Cutover
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.extra_routes import format_routes
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import format_routes
 
 NO_CHANGE = "The clients keep their routes and their public addresses."
 CONNECTIONS_BREAK = "All their open connections break."

@@ -13,8 +13,8 @@ from collections.abc import Collection, Iterable
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import DEFAULT_ROUTE_CIDR
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.extra_routes import format_tables
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import format_tables
 
 REPEAT = "fix the error below and repeat the command"
 

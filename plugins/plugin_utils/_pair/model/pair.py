@@ -30,10 +30,11 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes i
     default_route,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import cidrs, extra_routes, host_vars
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.clients import Clients
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.clients import Clients, admitted_cidrs
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachability import (
     problems as reachability_problems,
 )
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import format_routes
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import cidr_problem, cidrs_behind
 
 # Role variables, or an AWS resource in boto3's format.
@@ -222,10 +223,7 @@ class Pair(ABC):
 
     @cached_property
     def _admitted_cidrs(self) -> list[str]:
-        """The networks from which the forwarding ENIs accept all protocols."""
-        used = {group["GroupId"] for each in self.interfaces for group in each["Groups"]}
-        rules = firewalls.rules(each for each in self.found["groups"] if each["GroupId"] in used)
-        return [str(rule.cidr) for rule in rules if rule.cidr and rule.protocol == firewalls.EVERY_PROTOCOL]
+        return admitted_cidrs(self.interfaces, self.found["groups"])
 
     def _unserved_subnets(self) -> list[str]:
         return [
@@ -426,14 +424,16 @@ class Pair(ABC):
     @cached_property
     def returning_routes(self) -> list[Route]:
         """The other routes that a bypass has taken, and that this run points to the cluster again."""
-        managed = (DEFAULT_ROUTE_CIDR, NAT64_PREFIX)
-        return [
-            route
-            for route in (self.clients.bypassed_routes if self.bypass_id and not self.owner else ())
-            if route.table_id not in self.route_table_ids or route.destination not in managed
-            if route.destination != NAT64_PREFIX or self.has_nat64
-            if self.wanted.get("end_bypass") or not self.clients.has_nat(route)
-        ]
+        if not self.bypass_id or self.owner:
+            return []
+        return [route for route in self.clients.bypassed_routes if self._is_returning(route)]
+
+    def _is_returning(self, route: Route) -> bool:
+        if route.table_id in self.route_table_ids and route.destination in (DEFAULT_ROUTE_CIDR, NAT64_PREFIX):
+            return False  # every run sets these, unless they are bypassed
+        if route.destination == NAT64_PREFIX and not self.has_nat64:
+            return False
+        return bool(self.wanted.get("end_bypass")) or not self.clients.has_nat(route)
 
     @property
     def bypassed_table_ids(self) -> list[str]:
@@ -443,7 +443,7 @@ class Pair(ABC):
     def _broken_bypass(self) -> list[str]:
         """Report the bypassed routes that have lost their gateway, and that no check of a listed table covers."""
         broken = [route.key for route in self.returning_routes if not self.clients.has_nat(route)]
-        message = f"the bypass's NAT gateway for {extra_routes.format_routes(broken)} is gone: run the playbook site"
+        message = f"the bypass's NAT gateway for {format_routes(broken)} is gone: run the playbook site"
         return [message] if broken else []
 
     def bypass_warnings(self) -> list[str]:
@@ -751,7 +751,7 @@ def discovery_filters(wanted: JsonObject) -> dict[str, Any]:
 
 
 def _by_tags(tags: Mapping[str, Any]) -> list[dict[str, str]]:
-    return [{f"tag:{key}": escape_filter(value) for key, value in tags.items()}] if tags else []
+    return [pair_info.tag_filters(tags)] if tags else []
 
 
 def consecutive_addresses(first: str, count: int) -> list[str]:

@@ -246,8 +246,9 @@ def finish(found: Bypass, rerouting: reroute.Rerouting) -> Plan:
     yield from concurrently(map(nat_gateways.delete, found.own_gateways))
     yield from concurrently(elastic_ips.release(each, is_in_use=False) for each in found.releasable_addresses)
     resources = [*clients.interfaces, *found.egress_ips] if clients.has_returned else []
-    marked = [each for each in resources if bypass.TAG in tags_of(each)]
-    yield reroute.unmark([*marked, *found.marked_in_vain])
+    marked = [*(each for each in resources if bypass.TAG in tags_of(each)), *found.marked_in_vain]
+    yield reroute.unmark(marked)
+    yield reroute.wait_until_cleared([*found.releasable_addresses, *marked])
     if clients.interfaces:
         yield from rerouting.read_back()
         rerouting.raise_errors()

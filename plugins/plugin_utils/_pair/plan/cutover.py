@@ -28,9 +28,9 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes i
     target,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.cutover import Cutover
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.extra_routes import format_routes
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.outage import Outage
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Slot
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import format_routes
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
     elastic_ips,
     iam_policy,
@@ -145,7 +145,7 @@ def _set_routes(cutover: Cutover, targets: Sequence[Target], interface_label: st
 
     def take_back(route: Route, interface_id: str) -> Plan:
         text = f"point {route.destination} of {route.table_id} from {route.target} to {interface_label}"
-        yield routes.alternatives(text, route, NetworkInterfaceId=interface_id)
+        return routes.set_route(text, route, {"NetworkInterfaceId": interface_id})
 
     listed = [
         set_route(describe(cidr, table), table, NetworkInterfaceId=each.slot.interface_id)

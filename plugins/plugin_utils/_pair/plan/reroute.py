@@ -21,13 +21,18 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
     concurrently,
     query,
 )
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import missing_tags, tag_list, tags_of
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
+    GATEWAY_TAG,
+    missing_tags,
+    tag_list,
+    tags_of,
+)
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import bypass, dependents
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways, route_record
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.clients import Clients
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.extra_routes import format_routes
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.outage import Outage
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import format_routes
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import nat_gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import routes as route_steps
 
@@ -75,6 +80,23 @@ def unmark(resources: Collection[AwsObject]) -> list[Step]:
     keys = [key for key in (bypass.TAG, *route_record.TAGS) if any(key in tags_of(each) for each in resources)]
     untagging = {"Resources": sorted({*map(_id_of, resources)}), "Tags": [{"Key": key} for key in keys or [bypass.TAG]]}
     return [Step("remove the tag of the bypass", "ec2", "delete_tags", untagging)] if resources else []
+
+
+def wait_until_cleared(resources: Collection[AwsObject]) -> list[Step]:
+    """Return the reads that confirm that each ENI or Elastic IP is gone, or has lost the bypass's tag."""
+    ids = {*map(_id_of, resources)}
+
+    def is_cleared(response: AwsResponse) -> bool:
+        found = [*response.get("Addresses", ()), *response.get("NetworkInterfaces", ())]
+        return ids.isdisjoint(map(_id_of, found))
+
+    reads = [
+        ("describe_addresses", GATEWAY_TAG),
+        ("describe_addresses", bypass.TAG),
+        ("describe_network_interfaces", bypass.TAG),
+    ]
+    what = "EC2 to show that the bypass's addresses and tags are gone. Repeat the command"
+    return [query(operation, {"tag-key": key}, until=is_cleared, waits_for=what) for operation, key in reads if ids]
 
 
 def _tag(resource_ids: Collection[str], tags: Mapping[str, str]) -> Step:
@@ -184,10 +206,10 @@ def _write(route: Route, gateway: AwsObject) -> Plan:
     old = f" from {route.target}" if route.target else ""
     new = gateways.describe(gateway) if gateway["NatGatewayId"] else f"the new NAT gateway in {gateway['SubnetId']}"
     text = f"point {route.destination} of {route.table_id}{old} to {new}"
-    for step in route_steps.alternatives(text, route, NatGatewayId=gateway["NatGatewayId"]):
-        response = yield step._replace(tolerates=[ANY_ERROR], awaits=["*.NotFound"], seconds=VISIBLE_SECONDS)
-        if response.get("code") != route_steps.EXISTS_CODE:
-            break
+    target = {"NatGatewayId": gateway["NatGatewayId"]}
+    step, response = yield from route_steps.set_route(
+        text, route, target, tolerates=[ANY_ERROR], awaits=["*.NotFound"], seconds=VISIBLE_SECONDS
+    )
     if "refused" not in response:
         return ""
     return f"{step.permission} failed for {route.table_id}: {response['code']}: {response['refused'].rstrip('.')}."

@@ -34,6 +34,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api impo
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import terraform
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity, Mismatch
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import join_words
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import locate
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
     alarms,
@@ -52,7 +53,6 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
     AwsObject,
     TeardownScope,
     describe_instance,
-    join_words,
     target,
 )
 

@@ -39,18 +39,24 @@ NAT64_DESTINATION = {"DestinationIpv6CidrBlock": NAT64_PREFIX}
 
 def set_default_route(label: str, table_id: str, **target: str) -> Plan:
     """Create or replace a table's default route. `label` describes the steps in the output."""
-    return _set_route(label, {"RouteTableId": table_id, "DestinationCidrBlock": DEFAULT_ROUTE_CIDR, **target})
+    return set_route(label, Route(table_id, DEFAULT_ROUTE_CIDR, ""), target)
 
 
 def set_nat64_route(label: str, table_id: str, **target: str) -> Plan:
-    return _set_route(label, {"RouteTableId": table_id, **NAT64_DESTINATION, **target})
+    return set_route(label, Route(table_id, NAT64_PREFIX, ""), target)
 
 
-def alternatives(label: str, route: Route, **target: str) -> list[Step]:
-    """Return the steps that give a route a new target. The second is needed if the first fails with EXISTS_CODE."""
+def set_route(label: str, route: Route, target: Mapping[str, str], **fields: Any) -> Plan:
+    """Give a route a new target, or create it. Return the last step and its response. The steps get `fields`."""
     parameters = {"RouteTableId": route.table_id, _destination_key(route.destination): route.destination, **target}
-    operations = ["replace_route"] if route.target else ["create_route", "replace_route"]
-    return [Step(label, "ec2", operation, parameters) for operation in operations]
+    step = Step(label, "ec2", "replace_route", parameters, **fields)
+    if not route.target:
+        creation = step._replace(operation="create_route", tolerates=[*step.tolerates, EXISTS_CODE])
+        response = yield creation
+        if response.get("code") != EXISTS_CODE:
+            return creation, response
+    response = yield step
+    return step, response
 
 
 def replace_command(route: Route, interface_id: str, region: str) -> str:
@@ -71,12 +77,6 @@ def _destination_key(destination: str) -> str:
 def delete_nat64_route(table_id: str) -> Step:
     step = ec2("delete_route", RouteTableId=table_id, **NAT64_DESTINATION)
     return step._replace(text=f"delete the route {NAT64_PREFIX} of {table_id}")
-
-
-def _set_route(label: str, route: Mapping[str, str]) -> Plan:
-    response = yield Step(label, "ec2", "create_route", route, tolerates=[EXISTS_CODE])
-    if response.get("code"):
-        yield Step(label, "ec2", "replace_route", route)
 
 
 def dry_run(table_id: str, interface_id: str) -> list[Step]:

@@ -8,7 +8,7 @@ plan/teardown.py creates the TeardownScope and passes it to each resource module
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -121,12 +121,6 @@ def target(step: Step) -> str:
 
 
 # --- formatting for messages
-
-
-def join_words(items: Iterable[str]) -> str:
-    """Join items as "a, b and c"."""
-    *others, last = [str(item) for item in items]
-    return f"{', '.join(others)} and {last}" if others else last
 
 
 def describe_instance(instance: AwsObject) -> str:

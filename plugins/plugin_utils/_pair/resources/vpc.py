@@ -15,12 +15,12 @@ from typing import Any, NamedTuple
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, query
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import PAIR_TAG, tag_specifications
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, tagged
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import join_words
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import set_default_route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
     TeardownScope,
     describe_interface,
     ec2,
-    join_words,
 )
 
 AwsObject = Mapping[str, Any]
