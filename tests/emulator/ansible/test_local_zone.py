@@ -16,6 +16,7 @@ from tests.support.emulator.emulated_site import Site
 pytestmark = pytest.mark.slow
 
 GROUP = "us-west-2-lax-1"
+OF_BYPASS = [{"Name": "tag-key", "Values": ["evernat:gateway-for"]}]
 
 
 @pytest.fixture(scope="module")
@@ -38,3 +39,14 @@ def test_its_elastic_ip_comes_from_there_and_is_given_back(local: Site) -> None:
     assert local.writes(mark) == []
     local.play("evernat.aws.teardown", teardown_wait=0)
     assert local.left_of_pair() == []
+
+
+def test_a_bypass_allocates_its_elastic_ip_there_and_releases_it(local: Site) -> None:
+    local.provision(provision_instance_type="t3.medium")
+    local.play("evernat.aws.bypass")
+    (added,) = local.ec2.describe_addresses(Filters=OF_BYPASS)["Addresses"]
+    assert added["NetworkBorderGroup"] == GROUP
+    route = {"RouteTableId": local.account.private_route_table_id, "DestinationCidrBlock": "0.0.0.0/0"}
+    local.ec2.replace_route(**route, NetworkInterfaceId=local.eni()["NetworkInterfaceId"])
+    local.play("evernat.aws.finish_bypass")
+    assert local.ec2.describe_addresses(Filters=OF_BYPASS)["Addresses"] == []
