@@ -103,7 +103,8 @@ start_suite() {
     bench) lab/bench --quick --out lab/out/bench-quick.json "$@" ;;
     molecule) bootstrap tools && molecule test --all "$@" ;;
 
-    unit | snapshots | simulation | emulator/plugins) run_pytest -n auto "${by_file[@]}" "tests/$suite" "$@" ;;
+    snapshots) need_packages shellcheck && run_pytest -n auto "${by_file[@]}" "tests/$suite" "$@" ;;
+    unit | simulation | emulator/plugins) run_pytest -n auto "${by_file[@]}" "tests/$suite" "$@" ;;
     # Playbooks and applies mostly wait, so they get more workers than there are cores.
     emulator/ansible) run_pytest -n 4 "${by_file[@]}" "tests/$suite" "$@" ;;
     emulator/terraform) need_opentofu && run_pytest -n 3 "${by_file[@]}" "tests/$suite" "$@" ;;

@@ -8,6 +8,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -24,6 +25,7 @@ from tests.support.snapshots.hosts import written
 from tests.support.snapshots.inventories import ROOT
 from tests.support.snapshots.modules import called
 from tests.support.snapshots.scenes import SCENES, WRITTEN
+from tests.support.snapshots.shell_scripts import lint, scripts_in
 from tests.support.snapshots.variants import BASES
 
 Notes = Callable[[str], list[Any]]
@@ -35,6 +37,8 @@ TRIALS = [name for name, scene in SCENES.items() if scene.playbook == "trial"]
 def notes(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Notes]:
     """Of the scenes whose tests were chosen, which are played in the order of these."""
     chosen = [item.callspec.params.get("playbook") for item in request.session.items if hasattr(item, "callspec")]
+    if any(item.name == test_each_shell_template_is_rendered_in_some_scene.__name__ for item in request.session.items):
+        chosen += SCENES
     with playing(
         tmp_path_factory.mktemp("playbooks"), [name for name in dict.fromkeys(chosen) if name in SCENES]
     ) as played:
@@ -88,6 +92,21 @@ def test_egress_ips_without_clients_get_empty_sets_and_no_route_tables(playbook:
 @pytest.mark.parametrize("playbook", TRIALS)
 def test_trial_tasks(playbook: str, notes: Notes) -> None:
     _judge(playbook, notes)
+
+
+@pytest.mark.parametrize("playbook", SCENES)
+def test_the_rendered_shell_scripts_pass_shellcheck(playbook: str, notes: Notes) -> None:
+    findings = {f"{task}: {lint(script)}" for task, script in scripts_in(notes(playbook)[:-1]) if lint(script)}
+    assert not findings, "\n".join(sorted(findings))
+
+
+def test_each_shell_template_is_rendered_in_some_scene(notes: Notes) -> None:
+    """A template counts as rendered if a script has its longest line without Jinja."""
+    rendered = "".join({script for name in SCENES for _task, script in scripts_in(notes(name)[:-1])})
+    templates = [*ROOT.glob("roles/*/templates/*.sh.j2"), ROOT / "roles/cluster/templates/policy-rc.d.j2"]
+    for template in templates:
+        lines = re.sub(r"(?s)\{#.*?#\}", "", template.read_text()).splitlines()
+        assert max((line.strip() for line in lines if not re.search("{[{%]", line)), key=len) in rendered, template
 
 
 def _judge(playbook: str, notes: Notes) -> None:
