@@ -10,12 +10,14 @@ monitor action and `evernat status`. A failed EC2 call does not count as drift.
 from __future__ import annotations
 
 import contextlib
+import math
 import random
 import time
 
 from _evernat_core import drift
 from evernat.replication import markers
 from evernat.state import findings, nat64, subnets
+from evernat.state.flags import ARRIVING, LEAVING, Flag
 from evernat.util.background import Background
 from evernat.watcher.checks.drift_scan import Outcome
 
@@ -38,6 +40,7 @@ EXPIRY_INTERVALS = 3  # findings are marked as stale after this many intervals w
 PERMISSIONS_KIND = "rights"  # category of findings about permissions that an earlier release's IAM role lacks
 MIN_DELAY_SECONDS = 10.0  # minimum time between scans, unless `check_interval` is shorter
 ON_DEMAND_SECONDS = 30.0  # minimum time from the previous scan to one that run_now() requests
+MAX_SWITCHOVER_SECONDS = 120.0  # an unfinished switchover postpones scans for at most this long
 # A node runs one watcher for each egress IP. Their scans take turns, so that the EC2 calls do not come in a burst.
 LOCK_FILE = "/run/evernat-drift-check.lock"
 MAX_TURN_WAIT_SECONDS = 5.0  # a scan then starts anyway, because the other one may be waiting for a timeout
@@ -90,6 +93,8 @@ class DriftCheck:
         self._here: bool | None = None
         self._due = self._begun = 0.0
         self._is_requested = False
+        self._switchover_since = math.inf
+        self._settled_at = -math.inf  # from then on, EC2's reads show the result of the last switchover
         self._background: Background[Outcome] = Background()
         self._record = LatestFindings(interval)
         self._kinds: frozenset[str] = frozenset()
@@ -113,8 +118,11 @@ class DriftCheck:
         if self._background.thread is None and (deployed := _deployment()) != self._deployed:
             # A playbook has run. The delay lets Pacemaker replace this daemon first if its parameters have changed.
             self._deployed, self._due = deployed, min(self._due, now + MIN_DELAY_SECONDS) if here else self._due
+        self._note_switchover(here, now)
         outcome = self._background.take(here)
-        if outcome is not None:
+        if outcome is not None and self._begun < self._settled_at:
+            self._due = now
+        elif outcome is not None:
             self._handle_outcome(outcome, now)
         elif self._background.thread is None and self._is_due(here, now):
             self._is_requested, self._begun = False, now
@@ -130,7 +138,18 @@ class DriftCheck:
         """Return the seconds until the next scan for a fraction of the interval."""
         return max(self._interval * fraction, min(self._interval, MIN_DELAY_SECONDS))
 
+    def _note_switchover(self, here: bool, now: float) -> None:
+        """Invalidate scans during a switchover. It may be rolled back, and they would report the moved Elastic IP."""
+        if not (here and any(Flag(self._interface_id, name).is_set() for name in (LEAVING, ARRIVING))):
+            self._switchover_since = math.inf
+            return
+        self._switchover_since = min(self._switchover_since, now)
+        if now - self._switchover_since < MAX_SWITCHOVER_SECONDS:
+            self._settled_at = now + MIN_DELAY_SECONDS
+
     def _is_due(self, here: bool, now: float) -> bool:
+        if now < self._settled_at:
+            return False
         return now >= self._due or (here and self._is_requested and now >= self._begun + ON_DEMAND_SECONDS)
 
     def finds(self, kind: str) -> bool:

@@ -21,7 +21,7 @@ from _evernat_core.api import ApiError
 from _evernat_core.routes import DeletedTarget
 from evernat.health import reports
 from evernat.pacemaker import ocf
-from evernat.state import findings
+from evernat.state import findings, flags
 from evernat.util.deadline import Deadline
 from evernat.watcher import agent
 from evernat.watcher.agent import AGENT as WATCH
@@ -420,6 +420,22 @@ def test_the_active_node_checks_once_a_minute_at_most(looks: Looks) -> None:
     assert looks.looks == 1
     looks.run(3600)
     assert 3600 / 90 <= looks.looks <= 1 + 3600 / 60
+
+
+@pytest.mark.parametrize("flag", [flags.LEAVING, flags.ARRIVING])
+def test_a_switchover_that_is_rolled_back_leaves_no_finding(looks: Looks, monkeypatch, tmp_path, flag: str) -> None:
+    monkeypatch.setattr(flags, "FLAG_FILE", f"{tmp_path}/flag-{{}}.{{}}")
+
+    def scan_during_a_switchover() -> Outcome:
+        flags.Flag(ENI, flag).set()
+        return found("the Elastic IP is elsewhere")
+
+    looks.check._scan = scan_during_a_switchover
+    looks.run(110)
+    assert flags.Flag(ENI, flag).is_set()
+    assert looks.told() == []
+    looks.run(checks_drift.MAX_SWITCHOVER_SECONDS)  # a flag that nobody clears hides nothing for long
+    assert looks.told() == ["the Elastic IP is elsewhere"]
 
 
 def test_clients_that_changed_their_habit_are_looked_after_at_once(looks: Looks) -> None:
