@@ -6,7 +6,7 @@ The package list follows https://github.com/mozi1924/debian-cloud-images, a copy
 (config_space: SYSTEM_BOOT, CLOUD, EC2). It omits what a container does not need: kernel, boot loader, time service and
 editors. cloud-init configures an instance at first boot, and disables itself on a host that no cloud launched.
 
-The repository is inside the image and is apt's only source. `apt-get install` on a running host therefore needs no
+The repository is inside the image and has all of apt's sources. `apt-get install` on a running host therefore needs no
 network, and maintainer scripts run as on a fresh machine: Debian starts the services that it installs.
 """
 
@@ -46,14 +46,21 @@ OFFERED = """
 # The same under another name: Debian 12 has all fence agents in one package.
 OFFERED_ON = {"trixie": "fence-agents-aws", "bookworm": "fence-agents"}
 REPOSITORY = "srv/packages"
+# The other suites that Debian's images enable, with their origin and label. They are empty until a test fills them.
+MIRROR = f"{REPOSITORY}/mirror"
+SUITES = {
+    "updates": ("Debian", "Debian"),
+    "backports": ("Debian Backports", "Debian Backports"),
+    "security": ("Debian", "Debian-Security"),
+}
 
 # Units that would reach for the machine's kernel (modules, debugfs, huge pages, binfmt), for a console that is not
-# there, or for apt at a time of their own choosing.
+# there, or for its disks. apt's timers run as on EC2.
 MASKED = """
     systemd-modules-load.service sys-kernel-debug.mount sys-kernel-tracing.mount sys-kernel-config.mount
     sys-fs-fuse-connections.mount dev-hugepages.mount proc-sys-fs-binfmt_misc.automount systemd-binfmt.service
-    systemd-firstboot.service systemd-time-wait-sync.service console-getty.service getty.target apt-daily.timer
-    apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer fstrim.timer
+    systemd-firstboot.service systemd-time-wait-sync.service console-getty.service getty.target e2scrub_all.timer
+    fstrim.timer
 """
 # What names a hot-plugged interface on EC2 is its PCI slot. The lab's have none: the length of their queue tells it
 # (see `Fabric.plug`). How long udev takes on EC2 is not published. Here it is drawn, up to 20 ms.
@@ -220,6 +227,7 @@ def _build(release: str, image: Path) -> None:
     run(["chroot", draft, "useradd", "--create-home", "--uid", str(ADMIN_UID), "--shell", "/bin/bash", "admin"], log)
     run(["chroot", draft, "systemctl", "enable", *ENABLED], log)
     _configure(draft)
+    _add_suites(draft, release)
     draft.rename(image)
 
 
@@ -300,6 +308,18 @@ def _configure(root: Path) -> None:
     os.utime(root / "var/lib/apt/lists", (0, 0))
 
 
+def _add_suites(root: Path, release: str) -> None:
+    """Add an empty source for each of SUITES."""
+    for suffix, (origin, label) in SUITES.items():
+        suite = f"{release}-{suffix}"
+        directory = root / MIRROR / suffix
+        _fresh(directory / "Packages").write_text("")
+        header = f"Origin: {origin}\nLabel: {label}\nSuite: {suite}\nCodename: {suite}\n"
+        (directory / "Release").write_text(_release_file("", header))
+    sources = "".join(f"deb [trusted=yes] file:/{MIRROR}/{suffix} ./\n" for suffix in SUITES)
+    _fresh(root / "etc/apt/sources.list.d/suites.list").write_text(sources)
+
+
 def _fresh(path: Path) -> Path:
     """`path` with its parents made and nothing in its place, so that a write cannot follow a link out of the image."""
     path.parent.mkdir(parents=True, exist_ok=True)
@@ -321,7 +341,7 @@ def _package_index(repository: Path) -> str:
     return "\n".join(entries)
 
 
-def _release_file(index: str) -> str:
+def _release_file(index: str, header: str = "Label: hosts of the lab\n") -> str:
     """The text of a `Release` file: with it apt asks for `Packages` alone, not for every packed form of it."""
     content = index.encode()
-    return f"Label: hosts of the lab\nSHA256:\n {hashlib.sha256(content).hexdigest()} {len(content)} Packages\n"
+    return f"{header}SHA256:\n {hashlib.sha256(content).hexdigest()} {len(content)} Packages\n"
