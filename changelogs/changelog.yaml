@@ -490,22 +490,36 @@ releases:
         the option ``--state-only``.
       - Update your copy of ``bypass-policy.json``, which now allows the tags ``evernat:bypass-routes-*``.
         With the old policy a bypass works, but cannot record its routes.
+      - With ``cluster_maintenance_window``, Debian's daily job no longer installs
+        updates, so a security fix can wait until the next window. ``evernat patch
+        --now`` installs it at once.
       bugfixes:
       - A bypass could choose a gateway without a route back to the clients behind
         a transit gateway, and failed on an Elastic IP that EC2 did not show yet.
+      - A patch run and ``upgrade`` took a half-configured package for up to date,
+        did not notice a reboot into the old kernel, and could remove Pacemaker.
       - A repeated bypass ignored its options, and reported success even if its gateway
         was deleted. It now moves the clients, and reuses its own Elastic IPs.
+      - A standby that was known to drop traffic counted as ready, so the alarm ``no-standby``
+        could not fire. A fixed package now repairs it in the next window.
+      - A switchover that was rolled back could cause a false ``cut-off`` alert.
       - After an interrupted ``to_nat_gateways``, ``site`` did not return the free
         egress IP to a cluster with Elastic IP failover.
       - An interrupted ``teardown`` could leave an address of ``provision_elastic_ips``
         tagged, so that a run with other settings released it.
       - Credentials that expired on the control node ended a playbook with a traceback.
+      - Debian's daily job installed an update on the active instance although the
+        maintenance window had found that it breaks forwarding.
       - In a bypass and in ``to_nat_gateways``, one pending gateway delayed the other
         Availability Zones.
+      - One failed apt source stopped all patching and the deployment of new instances.
+        A held apt lock or a short ``cluster_home_after`` failed a patch run.
       - Terraform - The way back to NAT gateways cut off all clients if the cluster
         had fewer egress IPs than private route tables. The plan check refuses that,
         and the manual has steps for this layout.
       - The manual's command blocks continued after an error.
+      - The problem ``fast-path`` failed ``verify``, and so blocked ``upgrade``, which
+        is its fix.
       - The settings that ``tools/assess.py`` printed omitted the clients behind a
         transit gateway.
       - With the settings of another VPC or account, ``teardown`` removed the cluster
@@ -527,8 +541,16 @@ releases:
       - The playbooks ``site``, ``bypass``, ``finish_bypass``, ``to_nat_gateways``
         and ``teardown`` print the cluster's account, Region and VPC. They refuse
         an ambiguous name, and settings that describe another place.
+      - '``evernat measure`` is no longer refused for problems that affect neither
+        NAT nor failover, and ``verify`` prints a warning for each problem that does
+        not fail it.'
+      - '``evernat status`` warns about a failed apt source (``apt-source``), three
+        weeks without a successful patch run (``unpatched``), and the end of Debian''s
+        support (``end-of-support``). Its JSON has ``takes_over`` for each instance.'
       release_summary: Released on 2027-01-01. The commands that remove or reroute
-        are safe to repeat, and take all of a NAT's clients with them.
+        are safe to repeat, and take all of a NAT's clients with them. No update
+        reaches the active instance untested.
     fragments:
+    - patching.yml
     - safe-commands.yml
     release_date: '2027-01-01'

@@ -64,8 +64,10 @@
         tasks_from: group_by_service
         rolespec_validate: false
 
-- name: Upgrade the standby
-  hosts: "{{ 'evernat_standbys' if 'evernat_standbys' in groups else '!all' }}"
+# No other node is touched until these are complete. A standby goes first.
+- name: Repair unfinished installations
+  hosts: "{{ ['evernat_unfinished_standbys', 'evernat_unfinished_active'] | select('in', groups) | list or '!all' }}"
+  serial: 1
   strategy: ansible.builtin.linear
   timeout: 0
   connection: ssh
@@ -89,6 +91,18 @@
         name: evernat.aws.cluster
         tasks_from: upgrade
         rolespec_validate: false
+
+- name: Upgrade the standby
+  hosts: "{{ 'evernat_standbys' if 'evernat_standbys' in groups else '!all' }}"
+  strategy: ansible.builtin.linear
+  timeout: 0
+  connection: ssh
+  become: true
+  become_user: root
+  become_method: ansible.builtin.sudo
+  gather_facts: false
+  any_errors_fatal: true
+  tasks: *upgrade
 
 - name: Upgrade the active node
   hosts: "{{ 'evernat_holders' if 'evernat_holders' in groups else '!all' }}"
@@ -157,3 +171,9 @@
         name: evernat.aws.cluster
         tasks_from: release_patching
         rolespec_validate: false
+
+    - name: Check that no update is left
+      ansible.builtin.assert:
+        that: __cluster_upgrades.shortfall == ''
+        fail_msg: "{{ inventory_hostname }} {{ __cluster_upgrades.shortfall }}. All other updates are installed."
+        quiet: true

@@ -49,13 +49,15 @@ def summarize(name: str, report: Json, now: float) -> Json:
     age = round(now - datetime.fromisoformat(updated.replace("Z", "+00:00")).timestamp()) if updated else None
     is_stale = report.get("expires", 0) <= now
     current = {} if is_stale else report
+    hosts = current.get("status", {}).get("hosts") or ()
+    is_ready = all(each.get("ready", True) for each in hosts if each["name"] == name)
     return {
         "name": name,
         "instance_id": report.get("instance_id"),
         "age": age,
         "stale": is_stale,
         "role": current.get("role") or None,
-        "could_take_over": bool(current.get("could_take_over")),
+        "could_take_over": bool(current.get("could_take_over")) and is_ready,
         "activity": current.get("activity"),
         "problems": current.get("problems", []),
         "patching": current.get("status", {}).get("patching"),

@@ -29,11 +29,22 @@ class ActionModule(ActionBase):
         module_result = self._execute_module(MODULE_NAME, arguments, task_vars=task_vars)
         missing_packages = module_result.get("missing")
         if missing_packages:
-            apt_result = self._execute_module(
-                "ansible.builtin.apt", {**APT_OPTIONS, "name": missing_packages}, task_vars=task_vars
-            )
+            apt_result = self._install(missing_packages, task_vars)
             if apt_result.get("failed"):
                 return {**result, **apt_result}
             module_result = self._execute_module(MODULE_NAME, {**arguments, "packages": []}, task_vars=task_vars)
             module_result.update(changed=True, missing=missing_packages)
         return {**result, **module_result}
+
+    def _install(self, packages: list[str], task_vars: dict[str, Any] | None) -> dict[str, Any]:
+        """Install packages. A failed update of the lists does not matter if the other apt sources have them."""
+        options = {**APT_OPTIONS, "name": packages}
+        first: dict[str, Any] = self._execute_module("ansible.builtin.apt", options, task_vars=task_vars)
+        if not first.get("failed"):
+            return first
+        options.update(update_cache=False, cache_valid_time=0)
+        second: dict[str, Any] = self._execute_module("ansible.builtin.apt", options, task_vars=task_vars)
+        if second.get("failed"):
+            return first
+        self._display.warning(f"apt has installed {', '.join(packages)} despite an error: {first.get('msg')}")
+        return second

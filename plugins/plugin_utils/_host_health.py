@@ -14,8 +14,8 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import problems
 from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import (
-    WARNING_KINDS,
     CommandResult,
     fatal_troubles,
     is_active_node,
@@ -60,7 +60,11 @@ def evaluate(questions: Mapping[str, Any], answers: Mapping[str, CommandResult],
     for trouble in fatal_troubles(pair):
         if trouble["host"] not in others or trouble["kind"] == HOST_LOST_KIND:
             verdict.findings.append(_with_fix(trouble, questions["host"]))
-    warnings = [each for each in pair.get("troubles") or () if each["kind"] in WARNING_KINDS]
+    warnings = [
+        each
+        for each in pair.get("troubles") or ()
+        if not problems.blocks(each["kind"], problems.VERIFY) and each.get("level") != problems.INFO
+    ]
     verdict.unverified += [_with_fix(each, questions["host"]) for each in warnings]
     results = [*_status(questions, answers, pair), *_agents(questions, answers), *_others(questions, answers, pair)]
     for has_passed, success, failure in results:

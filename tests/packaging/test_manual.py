@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from _evernat_core.problems import KINDS
 from lab import ROOT
 from lab.released import RELEASES
 from tests.support.docs import manual, role_readme
@@ -128,8 +129,5 @@ def test_the_end_of_site_is_as_the_manual_shows_it() -> None:
 
 
 def test_each_problem_has_a_runbook_section() -> None:
-    keys = re.findall(r'^    "?([\w-]+)"?: \(', (LIBRARY / "health" / "catalog.py").read_text(), re.M)
-    kinds = [key.lower().replace("_", "-") for key in keys]  # some are constants
-    assert len(kinds) > 15
     sections = re.findall(r"^### `([\w-]+)`$", (manual.DOCS / "troubleshooting.md").read_text(), re.M)
-    assert sorted(kinds) == sorted(sections)
+    assert sorted(KINDS) == sorted(sections)

@@ -203,8 +203,12 @@ the first host has failed earlier in the run:
     - &whole {sort.yml: Check that all nodes are present and one is active}
 the second host serves:
   role: cluster
-  with: {__cluster_status: {stdout: {holder: nat-b}}}
+  with: {__cluster_status: {stdout: {holder: nat-b}}, __cluster_upgrades: {unfinished: []}}
   shows: [__cluster_new_host, __cluster_upgrade_group]
+the active host has an unfinished installation:
+  role: cluster
+  with: {__cluster_status: {stdout: {holder: nat-a, hosts: [{name: nat-a, serves: true}]}}, __cluster_upgrades: {unfinished: [nftables]}}
+  shows: [__cluster_upgrade_group]
 the host that is named does not serve:
   role: cluster
   with: {cluster_switchover_from: nat-a, __cluster_status: {stdout: {holder: nat-b}}}
@@ -232,24 +236,28 @@ one host has all services, and the other one is offline:
   shows: [__cluster_active_node, __cluster_members, *served]
 a host has only services to restart:
   role: cluster
-  with: {__cluster_upgrades: {stdout: restart corosync.service}}
+  with: {__cluster_upgrades: {<<: &current {packages: [], unfinished: [], restarts: [], reboot_reasons: []}, restarts: [corosync.service]}}
   shows: [__cluster_has_upgrades, __cluster_wants_boot]
 a host only needs a reboot:
   role: cluster
-  with: {__cluster_upgrades: {stdout: needs a reboot}}
+  with: {__cluster_upgrades: {<<: *current, reboot_reasons: [its kernel is old]}}
   shows: [__cluster_has_upgrades, __cluster_wants_boot]
 a host has nothing to upgrade:
   role: cluster
-  with: {__cluster_upgrades: {stdout: ""}}
+  with: {__cluster_upgrades: *current}
   shows: &upgrades [__cluster_has_upgrades, __cluster_wants_boot, playbooks/upgrade.yml: Report pending upgrades]
 a host has nothing to upgrade, and is always to boot:
   role: cluster
-  with: {__cluster_upgrades: {stdout: ""}, cluster_boot: always}
+  with: {__cluster_upgrades: *current, cluster_boot: always}
   shows: *upgrades
 a host needs a reboot, and is never to boot:
   role: cluster
-  with: {__cluster_upgrades: {stdout: "has packages to upgrade\nneeds a reboot"}, cluster_boot: never}
+  with: {__cluster_upgrades: {<<: *current, packages: [libc6], reboot_reasons: [its kernel is old]}, cluster_boot: never}
   shows: *upgrades
+both hosts have an unfinished installation:
+  role: cluster
+  with: {groups: {evernat_hosts: [nat-a, nat-b], evernat_unfinished_active: [nat-a], evernat_unfinished_standbys: [nat-b]}}
+  shows: [playbooks/upgrade.yml: Repair unfinished installations]
 only the host that serves has something to upgrade:
   role: cluster
   with: {groups: {evernat_hosts: [nat-a, nat-b], evernat_upgrades: [nat-a], evernat_holders: [nat-a]}}

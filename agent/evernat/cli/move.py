@@ -20,8 +20,9 @@ import threading
 import time
 from typing import TYPE_CHECKING
 
+from _evernat_core import problems
 from evernat.cli import option_parser, status, usage
-from evernat.health import catalog, fixes, snapshot, troubles
+from evernat.health import fixes, snapshot, troubles
 from evernat.kernel import netconfig
 from evernat.pacemaker import cluster, commands
 from evernat.pacemaker.names import BARRED, OUTAGE, REFUSAL, REMARK, WANTED
@@ -207,21 +208,23 @@ def plan(snapshots: Sequence[Snapshot], options: Options) -> list[Move]:
 def find_blockers(move: Move, is_drain: bool = False) -> list[str]:
     """Return the problems that would block or revert a switchover, each with its fix. No I/O."""
     seen, new = move.seen, move.new
-    is_ready = troubles.is_ready(seen, new)
-    # With an Elastic IP, the old node keeps forwarding meanwhile. A failed start of the floating ENI is downtime.
-    blocking_kinds = ["by-hand"] if seen.service.overlaps else ["by-hand", "failed"]
-    if not is_drain:  # for a node that is about to stop, a peer with outdated settings is better than none
-        blocking_kinds.append("outdated")
+    takes_over = troubles.would_take_over(seen, new)
+    operations = [problems.DRAIN if is_drain else problems.MOVE]
+    if not seen.service.overlaps:
+        operations.append(problems.ENI_MOVE)
+    if not takes_over:  # any problem of an unhealthy node may be the reason
+        operations += problems.NEED_HEALTH
     found = [
         f"{trouble.text}. Fix: {trouble.remedy}"
         for trouble in troubles.find(seen)
-        if trouble.kind not in catalog.UNRELATED_KINDS
-        if ((trouble.host or new) == new and (not is_ready or trouble.kind in blocking_kinds))
-        or (trouble.host == move.old and trouble.kind == "by-hand")
+        if trouble.concerns(new) or (trouble.kind, trouble.host) == ("by-hand", move.old)  # that would revert it
+        if any(map(trouble.blocks, operations))
     ]
     if seen.cluster and not seen.cluster.accepts_move_requests:
         found.append(f"Pacemaker's rules are from an earlier release. Fix: {fixes.RECONFIGURE[seen.tool]}")
-    return found if found or is_ready else [f"{new} could not take over {seen.service.whom}: see evernat status there"]
+    if found or takes_over:
+        return found
+    return [f"{new} could not take over {seen.service.whom}: see evernat status there"]
 
 
 def suggest_drain(snapshots: Sequence[Snapshot], options: Options) -> str:

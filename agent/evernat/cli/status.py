@@ -134,6 +134,7 @@ def hosts_as_data(snapshots: Sequence[Snapshot]) -> list[dict[str, Any]] | None:
     """Return each node's state for the given services.
 
     `serves`: it is active for at least one. `ready`: it could take over all for which it is the standby.
+    `takes_over`: a failover would go to it, even if it is not ready.
     """
     return (
         None
@@ -144,6 +145,7 @@ def hosts_as_data(snapshots: Sequence[Snapshot]) -> list[dict[str, Any]] | None:
                 "online": host.online,
                 "serves": any(seen.cluster and name == seen.cluster.holder for seen in snapshots),
                 "ready": all(troubles.is_ready(seen, name) for seen in snapshots if _may_serve(seen, name)),
+                "takes_over": all(troubles.would_take_over(seen, name) for seen in snapshots if _may_serve(seen, name)),
                 **{key: snapshots[0].machines.get(name, {}).get(key) or None for key in INSTANCE_FIELDS},
                 "gone_since": snapshots[0].gone.get(name),
             }
@@ -246,7 +248,9 @@ def role(seen: Snapshot, name: str) -> str:
         return "is shutting down"
     if troubles.is_ready(seen, name):
         return "ready to take over {}"
-    return "is joining" if troubles.is_joining(seen, name) else "could NOT take over {}"
+    if troubles.is_joining(seen, name):
+        return "is joining"
+    return "NOT ready to take over {}" if troubles.would_take_over(seen, name) else "could NOT take over {}"
 
 
 def connections(seen: Snapshot) -> Iterator[str]:

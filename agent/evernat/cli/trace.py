@@ -15,6 +15,7 @@ import os
 import sys
 from concurrent.futures import ThreadPoolExecutor, wait
 
+from _evernat_core import fix_phrases
 from _evernat_core.egress import WEB_PORTS
 from evernat.aws import resolver
 from evernat.aws.endpoint import FALLBACK_URL, address_of, ec2_endpoint, is_vpc_address
@@ -227,7 +228,9 @@ def _drift_blocker(settings: Settings) -> Blocker | None:
 
 def _egress_blocker() -> Blocker | None:
     """Return a blocker if the egress filter's daemon is down. Handshakes pass even then."""
-    return Blocker(egress.stalled("", is_active=True).text, fixes.RESTART_EGRESS) if condition.is_stalled() else None
+    return (
+        Blocker(egress.stalled("", is_active=True).text, fix_phrases.RESTART_EGRESS) if condition.is_stalled() else None
+    )
 
 
 def _explain(stage: str, config: LinkConfig, client: str, server: str) -> Blocker:
@@ -255,7 +258,7 @@ def _explain(stage: str, config: LinkConfig, client: str, server: str) -> Blocke
 def _explain_nat64(stage: str) -> Blocker:
     what = "NAT64 connections do not leave this node" if stage == syn_probe.NOT_FORWARDED else "NAT64 replies are lost"
     if problem := translator.probe(TRANSLATOR_SECONDS):
-        return Blocker(f"{what}: {problem}", fixes.RESTORE_NAT64)
+        return Blocker(f"{what}: {problem}", fix_phrases.RESTORE_NAT64)
     remedy = f"run evernat-router apply, and let your own firewall forward IPv6 and IPv4 through {translator.DEVICE}"
     return Blocker(f"{what}: a route or a firewall rule on this node drops them", remedy)
 

@@ -4,6 +4,7 @@
 
 Upgrading Corosync or Pacemaker restarts it, which causes a failover on the active node. So only the standby upgrades
 those packages. On the active node they wait for a switchover, and `evernat status` reports them.
+With a maintenance window, unattended upgrades install nothing (roles/cluster/templates/apt-window.conf.j2).
 
 Subcommands:
 hold: write the list of packages that apt must skip. Runs before apt-daily-upgrade.service.

@@ -11,14 +11,12 @@ TERRAFORM: the Terraform module.
 
 from __future__ import annotations
 
+from _evernat_core.fix_phrases import FINISH_BYPASS, RETRY_FAST_PATH, SITE_DEPLOY, SIZING_GUIDE, TEST_EVENTS
 from evernat.events import diagnosis
 from evernat.state.managed import CONFIGURE, SITE, TERRAFORM
 from evernat.state.subnets import ACCEPTED_FILE
 
 # Phrases from which the fixes below are built.
-SITE_DEPLOY = "run ansible-playbook evernat.aws.site -e @pair.yml"
-SITE_VERIFY = "run ansible-playbook evernat.aws.verify -e @pair.yml"
-SITE_UPGRADE = "run ansible-playbook evernat.aws.upgrade -e @pair.yml"
 RUN_CONFIGURE = "run ansible-playbook -i INVENTORY evernat.aws.configure"
 RUN_VERIFY = "run ansible-playbook -i INVENTORY evernat.aws.verify"
 RUN_UPGRADE = "run ansible-playbook -i INVENTORY evernat.aws.upgrade"
@@ -27,19 +25,13 @@ REVERT_IN_AWS = "revert the change in AWS with the tool that created the resourc
 ALLOW_IN_AWS = "allow that traffic in AWS: the resource does not belong to the cluster"
 TERRAFORM_APPLY = "run terraform apply, which corrects the change in AWS"
 SET_WINDOW = "set cluster_maintenance_window in the input settings, then run terraform apply"
-FINISH_BYPASS = "then the playbook finish_bypass deletes the gateways that the bypass created"
-PATCH_NOW = "run evernat patch --now"
 TOP_HINT = "evernat top --by connections shows which clients use it"
 FEWER_CONNECTIONS = "reuse connections, or add egress IPs; evernat top --by connections lists the clients"
 LOWER_RATE = "reuse connections, or choose a larger instance type: see docs/planning.md#connection-rate"
-TEST_EVENTS = "fix the receiver, its permissions or the settings, then run evernat events --test on that node"
-RESTART_EGRESS = "run systemctl restart evernat-egress on that node; journalctl -u evernat-egress shows why it failed"
-RESTORE_NAT64 = "run evernat-router apply on that node; journalctl -u evernat-nat64 shows why the translator failed"
 IF_ISOLATED = "if you isolated a client subnet on purpose"
 IF_KEYS_DIFFER = "if /etc/corosync/authkey differs between the nodes"
-SIZING_GUIDE = "docs/planning.md#instance-sizing"
 
-# The fixes by tool, then by kind of problem. They override the defaults in catalog.KINDS, which are written for SITE.
+# The fixes by tool, then by kind of problem. They override the defaults in problems.KINDS, which are written for SITE.
 BY_KIND = {
     SITE: {},
     CONFIGURE: {
@@ -56,7 +48,7 @@ BY_KIND = {
         "fencing": f"{RUN_VERIFY}, which checks that the nodes may fence each other",
         "updates": f"{RUN_UPGRADE}, which installs them with one switchover",
         "reboot": f"{RUN_UPGRADE}, which reboots the nodes one at a time",
-        "fast-path": f"{RUN_UPGRADE}; the node retries the fast path after its next boot",
+        "fast-path": f"{RUN_UPGRADE} {RETRY_FAST_PATH}",
     },
     TERRAFORM: {
         "cut-off": TERRAFORM_APPLY,

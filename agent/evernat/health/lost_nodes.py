@@ -6,8 +6,9 @@ from __future__ import annotations
 
 import time
 
+from _evernat_core.fix_phrases import ALLOW_PEER_TRAFFIC
 from evernat.health import fixes
-from evernat.health.catalog import ALLOW_PEER_TRAFFIC_FIX, INFO, Trouble
+from evernat.health.catalog import INFO, Trouble
 from evernat.state.managed import SITE
 
 TYPE_CHECKING = False
@@ -45,7 +46,7 @@ def unresponsive(name: str, snapshot: Snapshot) -> Trouble:
 
 
 def _partition_fix(name: str, snapshot: Snapshot) -> str:
-    return f"see {CLUSTER_LOGS} on {name}; {ALLOW_PEER_TRAFFIC_FIX.format(ports=snapshot.sync_ports)}"
+    return f"see {CLUSTER_LOGS} on {name}; {ALLOW_PEER_TRAFFIC.format(ports=snapshot.sync_ports)}"
 
 
 def _awaiting_replacement(name: str, snapshot: Snapshot) -> Trouble:

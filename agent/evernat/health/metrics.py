@@ -13,6 +13,7 @@ import os
 import sys
 import time
 
+from _evernat_core import problems
 from evernat import __version__
 from evernat.health import catalog, snapshot, troubles
 from evernat.state import api_errors
@@ -135,9 +136,9 @@ def _troubles(snapshots: Sequence[Snapshot]) -> Samples:
     found = {(trouble.service, trouble.kind) for trouble in known}
     services = dict.fromkeys(["", *(seen.service.name for seen in snapshots)])
     return [
-        ({"home": service, "kind": kind, "level": level}, float((service, kind) in found))
+        ({"home": service, "kind": kind, "level": row.severity}, float((service, kind) in found))
         for service in services
-        for kind, (level, _unused) in catalog.KINDS.items()
+        for kind, row in problems.KINDS.items()
         if kind != catalog.ELSEWHERE
     ]
 

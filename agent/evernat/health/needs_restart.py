@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Detect that this node needs a reboot, because it runs an outdated kernel or services with replaced libraries.
 
-Nodes never reboot automatically, and updates of the kernel or of loaded libraries have no effect until a reboot.
+Updates of the kernel or of loaded libraries have no effect until a reboot.
 `evernat status` and `evernat updates` call this module.
 """
 
@@ -31,14 +31,19 @@ def reasons(suspects: Iterable[str] | None = None) -> list[str]:
 
     suspects: the PIDs to check for replaced libraries. The default is those in OUTDATED_PIDS_FILE.
     """
-    newer = newer_kernel(os.uname().release, _installed())
-    messages = [f"its kernel is {os.uname().release}, and {newer} is installed"] if newer else []
+    messages = [*filter(None, [outdated_kernel()])]
     unit = next((name for _unused, name in _outdated(_load_outdated_pids() if suspects is None else suspects)), "")
     if unit:
         messages.append(f"replaced libraries are in use, for example by {unit}")
     if not messages and os.path.exists(REBOOT_REQUIRED_FILE):
         messages.append("an upgraded package requires a reboot")
     return messages
+
+
+def outdated_kernel() -> str:
+    """Return a message if a newer kernel than the running one is installed, or an empty string."""
+    newer = newer_kernel(os.uname().release, _installed())
+    return f"its kernel is {os.uname().release}, and {newer} is installed" if newer else ""
 
 
 def format_outdated_pids() -> str:

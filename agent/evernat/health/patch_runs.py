@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import time
 
-from evernat.health import fixes
+from _evernat_core import fix_phrases
 from evernat.health.catalog import INFO, PATCH_FAILED, PATCHING, WARNING, Trouble
 from evernat.state.patching import FAILED, SKIPPED
 
@@ -17,12 +17,16 @@ if TYPE_CHECKING:
 
     from evernat.health.snapshot import Snapshot
 
+DAY_SECONDS = 86400
+UNPATCHED_SECONDS = 22 * DAY_SECONDS  # three windows have passed
+SUPPORT_NOTICE_SECONDS = 90 * DAY_SECONDS
 DEFERRED_KINDS = ("updates", "reboot")  # the window fixes these
 # What a node causes while it reboots and rejoins.
 REBOOT_KINDS = ("host-lost", "no-cluster", "replication", "unguarded", "unready", "watcher")
 
 
 def find(snapshot: Snapshot) -> Iterator[Trouble]:
+    yield from _end_of_support(snapshot)
     progress = snapshot.patch_progress
     if snapshot.patch_settings is None:
         return
@@ -32,6 +36,21 @@ def find(snapshot: Snapshot) -> Iterator[Trouble]:
         what = "was stopped" if progress.last_result == FAILED else "has not patched all nodes"
         reason = progress.last_reason.rstrip(".")
         yield Trouble(PATCH_FAILED, "", f"the patch run of {_utc(progress.last_run)} {what}: {reason}")
+    if progress.source_error:
+        message = f"{snapshot.name or 'this node'} gets no updates from an apt source: {progress.source_error}"
+        yield Trouble("apt-source", snapshot.name, message.rstrip("."))
+    since = progress.succeeded_at or snapshot.patch_settings.since
+    if since and snapshot.at - since > UNPATCHED_SECONDS:
+        message = f"no patch run has succeeded since {_utc(since)}"
+        yield Trouble("unpatched", "", message, harm="security updates may be missing")
+
+
+def _end_of_support(snapshot: Snapshot) -> Iterator[Trouble]:
+    if snapshot.end_of_support:
+        release, last_day = snapshot.end_of_support
+        if last_day <= time.strftime("%Y-%m-%d", time.gmtime(snapshot.at + SUPPORT_NOTICE_SECONDS)):
+            message = f"{snapshot.name or 'this node'} runs {release}, which gets no security updates after {last_day}"
+            yield Trouble("end-of-support", snapshot.name, message)
 
 
 def mark_if_expected(trouble: Trouble, snapshot: Snapshot) -> None:
@@ -41,7 +60,7 @@ def mark_if_expected(trouble: Trouble, snapshot: Snapshot) -> None:
         return
     if trouble.kind in DEFERRED_KINDS and not (trouble.kind == "reboot" and settings.boot == "never"):
         start = _utc(settings.window.next_start(snapshot.at))
-        trouble.level, trouble.remedy = INFO, f"wait for the maintenance window of {start}, or {fixes.PATCH_NOW}"
+        trouble.level, trouble.remedy = INFO, f"wait for the maintenance window of {start}, or {fix_phrases.PATCH_NOW}"
     elif trouble.kind in REBOOT_KINDS and trouble.host and trouble.host == snapshot.patch_progress.turn:
         trouble.level, trouble.remedy = INFO, f"wait: {trouble.host} is being patched"
 

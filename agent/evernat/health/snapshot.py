@@ -36,6 +36,7 @@ from evernat.state import (
     restarts,
     session_manager,
     subnets,
+    support,
     terraform,
     throttling,
 )
@@ -158,6 +159,7 @@ class Snapshot:
         self.updates: list[str] = []  # cluster packages that are held because this node is active
         self.patch_settings: patching.Settings | None = None  # None without a maintenance window
         self.patch_progress = patching.Progress()
+        self.end_of_support: tuple[str, str] | None = None  # the release's name, and its last day of security updates
         self.alarm_metrics: alarms.Published | None = None  # None without CloudWatch alarms
         self.lacks_ssm_agent = False
 
@@ -275,6 +277,7 @@ def _take(service: Service, results: Mapping[str, tuple[int, str]], is_root: boo
     snapshot = Snapshot(service, is_root)
     snapshot.uptime = uptime.seconds()
     snapshot.patch_settings, snapshot.patch_progress = patching.read_settings(), patching.read()
+    snapshot.end_of_support = support.read()
     snapshot.alarm_metrics, snapshot.lacks_ssm_agent = alarms.read(), session_manager.is_overdue(snapshot.uptime)
     parameters = _read_cluster(snapshot, results)
     if snapshot.cluster:

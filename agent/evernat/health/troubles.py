@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Derive the cluster's problems ("troubles") and their fixes from snapshots of its state. No I/O.
 
-`evernat status`, the metrics and the notifications all use this module. catalog.py lists the kinds of problems, under
-the same names as the alerts and docs/troubleshooting.md.
+`evernat status`, the metrics and the notifications all use this module. _evernat_core/problems.py has the table of
+their kinds.
 """
 
 from __future__ import annotations
@@ -11,6 +11,8 @@ from __future__ import annotations
 import time
 
 from _evernat_core.drift import CUT_OFF
+from _evernat_core.fix_phrases import ALLOW_PEER_TRAFFIC
+from _evernat_core.problems import KINDS
 from evernat.health import (
     alarms,
     detours,
@@ -25,13 +27,11 @@ from evernat.health import (
     unready,
 )
 from evernat.health.catalog import (
-    ALLOW_PEER_TRAFFIC_FIX,
     BYPASS,
     CRITICAL,
     ELSEWHERE,
     EVENTS,
     INFO,
-    KINDS,
     SESSION_MANAGER,
     UNSERVED,
     Trouble,
@@ -139,7 +139,7 @@ def is_joining(snapshot: Snapshot, name: str) -> bool:
 
 
 def _default_remedy(kind: str, tool: str) -> str:
-    return fixes.BY_KIND[tool].get(kind, KINDS[kind][1])
+    return fixes.BY_KIND[tool].get(kind, KINDS[kind].fix)
 
 
 def _ports(snapshot: Snapshot) -> dict[str, str]:
@@ -167,13 +167,24 @@ def _find_remedy(trouble: Trouble, snapshot: Snapshot) -> None:
 
 def _maintenance_remedy(pair: Cluster) -> str:
     if not pair.is_unmanaged:
-        return KINDS["maintenance"][1]
+        return KINDS["maintenance"].fix
     command = f"crm_resource --resource {pair.service.resource} --meta --delete-parameter is-managed"
     return f"once the work is done, run {command}"
 
 
 def is_ready(snapshot: Snapshot, name: str) -> bool:
-    """Return whether a node is active, or would take over and give the clients NAT."""
+    """Return whether a node is active, or is a standby that the clients can rely on."""
+    if snapshot.cluster and name == snapshot.cluster.holder:
+        return True
+    has_problem = any(each.concerns(name) and not KINDS[each.kind].is_ready for each in find(snapshot))
+    return would_take_over(snapshot, name) and not has_problem
+
+
+def would_take_over(snapshot: Snapshot, name: str) -> bool:
+    """Return whether a node is active, or would become so and has the filter, translator and ENI to forward.
+
+    Such a node need not be ready. After a path failure, for example, only a switchover to it shows whether it works.
+    """
     is_active = snapshot.cluster is not None and name == snapshot.cluster.holder
     drops_traffic = (
         egress.is_stalled(snapshot, name) or unready.why_unfit(snapshot, name) or nat64.would_be_lost(snapshot, name)
@@ -252,7 +263,7 @@ def _cluster_troubles(pair: Cluster, snapshot: Snapshot) -> Iterator[Trouble]:
         yield Trouble("fencing", "", message, harm="a lost node might not be fenced")
     for name in pair.fencing:
         ends = f"wait until {name} is stopped; if EC2 refuses that, turn off its stop protection in the EC2 console"
-        remedy = ALLOW_PEER_TRAFFIC_FIX.format(**_ports(snapshot)) if snapshot.is_served_elsewhere else ends
+        remedy = ALLOW_PEER_TRAFFIC.format(**_ports(snapshot)) if snapshot.is_served_elsewhere else ends
         yield Trouble("fencing", name, f"{name} is waiting to be fenced", remedy, f"{what} does not move until then")
     yield from _unguarded(pair, snapshot.at)
     for host in pair.hosts.values():
@@ -307,7 +318,7 @@ def _lost(host: Host, pair: Cluster, snapshot: Snapshot) -> Trouble:
         trouble = Trouble("host-lost", name, f"{name} is shutting down")
     elif not pair.holder and snapshot.is_served_elsewhere:
         message = f"{name} is active for {pair.service.whom}, but the nodes cannot reach each other"
-        allow = ALLOW_PEER_TRAFFIC_FIX.format(**_ports(snapshot))
+        allow = ALLOW_PEER_TRAFFIC.format(**_ports(snapshot))
         trouble = Trouble("host-lost", name, message, f"leave {name} running; {allow}{fixes.OTHER_KEY[snapshot.tool]}")
     else:
         trouble = lost_nodes.describe(name, snapshot)

@@ -7,5 +7,5 @@ the node whose turn it is. A node begins only when all nodes name it, so a parti
 The turn ends when that node has carried traffic again. If it fails or does not return, the run ends on all nodes.
 
 Pure modules: `runs` (when a run begins and ends), `turns` (what a node does during a run) and `obstacles`.
-I/O: `board` (the attribute) and `steps` (apt, switchovers and the reboot). `loop` joins them.
+I/O: `board` (the attribute) and `steps` (updates, switchovers and the reboot). `loop` joins them.
 """

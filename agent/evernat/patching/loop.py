@@ -8,10 +8,11 @@ import contextlib
 import os
 import time
 
+from _evernat_core.apt import Postponed
 from evernat.health import snapshot
 from evernat.patching import board, obstacles, runs, steps, turns
-from evernat.state import change_marker, identity, patching
-from evernat.state.patching import DONE, FAILED, REJOINING, STARTED, Progress, Settings
+from evernat.state import change_marker, identity, patching, path_failure
+from evernat.state.patching import FAILED, REJOINING, STARTED, Progress, Settings
 
 REQUEST_FILE = "/run/evernat-patch-request"  # created by `evernat patch --now`
 POLL_SECONDS, RETRY_SECONDS = 5.0, 60.0
@@ -38,15 +39,16 @@ def _round(settings: Settings) -> bool:
     if not own.is_open:
         _record(own)
         return False
-    view = _view(settings, shown)
+    view = _view(settings, own, shown)
     own, action = turns.decide(own, view)
     _record(own)
     try:
         _record(_act(action, own, view, settings))
     except steps.StepError as error:
+        own = patching.read()  # the action may have made progress
         reason = f"{view.name} {error}"
-        if action == turns.CHECK:  # a mirror may recover within the window
-            _record(own._replace(waits_for=reason))
+        if action == turns.CHECK or isinstance(error, Postponed):
+            _record(turns.postpone(own, reason))
             time.sleep(RETRY_SECONDS)
         else:
             _record(runs.end(own, FAILED, reason))
@@ -60,45 +62,63 @@ def _take_request() -> bool:
     return False
 
 
-def _view(settings: Settings, shown: dict[str, Progress]) -> turns.View:
+def _view(settings: Settings, own: Progress, shown: dict[str, Progress]) -> turns.View:
     snapshots = snapshot.take(is_root=True)
-    name, hosts = snapshots[0].name or os.uname().nodename, snapshot.hosts_of(snapshots)
+    name = snapshots[0].name or os.uname().nodename
+    hosts = snapshot.hosts_of(snapshots)
+    members = {each: shown[each] for each, host in hosts.items() if host.online and each in shown}
+    active = obstacles.active_nodes(snapshots)
+    is_deploying = change_marker.is_set() or patching.is_held()
     return turns.View(
         now=int(time.time()),
         name=name,
         nodes=[*hosts],
-        shown={each: shown[each] for each, host in hosts.items() if host.online and each in shown},
-        active=obstacles.active_nodes(snapshots),
+        shown=members,
+        active=active,
         is_home=any(seen.service.name == name for seen in snapshots),
-        obstacle=obstacles.of_cluster(snapshots, change_marker.is_set() or patching.is_held()),
+        obstacle=obstacles.of_cluster(snapshots, is_deploying, turns.node_to_repair(own, members, [*hosts], active)),
         unready=obstacles.of_this_node(snapshots),
         boot_timeout=settings.boot_timeout,
+        has_path_failure=any(path_failure.read(seen.settings.service_id) for seen in snapshots if seen.settings),
+        is_scheduled=own.run == settings.window.last_start(own.run),
     )
 
 
 def _act(action: str, own: Progress, view: turns.View, settings: Settings) -> Progress:
     """Carry out an action, and return the progress after it. Raises StepError."""
     if action == turns.CHECK:
-        steps.refresh_package_lists()
-        return turns.after_check(own, any(steps.find_updates(settings.boot)))
+        return turns.after_check(own, steps.check(settings.boot, turns.is_patient(own, view.now)))
     if action == turns.INSTALL:
-        steps.drain(view.name)
-        steps.install()
-        updates = steps.find_updates(settings.boot)
-        steps.require_drained()  # a peer may have failed meanwhile
-        own = own._replace(stage=REJOINING, rejoining_since=int(time.time()))
-        _record(own)
-        steps.restart(updates)
-    elif action == turns.PROVE:
+        return _install(own, view.name, settings.boot)
+    if action == turns.VERIFY:
+        steps.verify(settings.boot)
+        return turns.after_turn(own)
+    if action == turns.PROVE:
+        steps.verify(settings.boot)
         steps.prove(view.name, view.is_home)
-        return own._replace(stage=DONE, is_unproven=False)
+        return turns.after_turn(own._replace(is_unproven=False))
+    return own
+
+
+def _install(own: Progress, name: str, boot: str) -> Progress:
+    if not patching.is_on_disk():
+        raise Postponed("has no free disk space to record its progress")
+    steps.drain(name)
+    own = own._replace(is_unproven=True)
+    _record(own)
+    shortfall = steps.install()
+    restarts = steps.find_restarts(boot)
+    steps.require_drained()  # a peer may have failed meanwhile
+    own = own._replace(stage=REJOINING, rejoining_since=int(time.time()), shortfall=own.shortfall or shortfall)
+    _record(own)
+    steps.restart(restarts)
     return own
 
 
 def _record(progress: Progress) -> None:
     """Store and log the progress if it has changed, and show it to the peers."""
     before = patching.read()
-    if patching.parse(patching.dump(progress)) != before:
+    if patching.parse(patching.dump(progress)) != before or not patching.is_on_disk():
         patching.write(progress)
         if (text := _describe(patching.read())) != _describe(before):
             print(text, flush=True)

@@ -6,40 +6,41 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from evernat.health import catalog, snapshot, troubles
+from _evernat_core import problems
+from evernat.health import snapshot, troubles
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
+    from collections.abc import Callable, Iterator, Sequence
 
+    from evernat.health.catalog import Trouble
     from evernat.health.snapshot import Snapshot
 
-# Problems that do not put a switchover at risk, or that patching fixes. A peer evaluates its own (ELSEWHERE).
-HARMLESS_KINDS = {
-    *catalog.UNRELATED_KINDS,
-    catalog.ELSEWHERE,
-    "clock",
-    "crowded",
-    "fast-path",
-    "no-nat",
-    "reboot",
-    "repairs",
-    "rights",
-    "throttled",
-    "updates",
-}
+OPERATOR_KINDS = ("host-standby", "by-hand")  # somebody is working on the node
 
 
-def of_cluster(snapshots: Sequence[Snapshot], is_deploying: bool) -> str:
-    """Return why no node may begin: a rollout, a migration, a bypass, maintenance mode or lost redundancy."""
+def of_cluster(snapshots: Sequence[Snapshot], is_deploying: bool, to_repair: str = "") -> str:
+    """Return why no node may begin: a rollout, a migration, a bypass, maintenance mode or lost redundancy.
+
+    to_repair: the standby that goes next, and whose faults are no obstacle.
+    """
     if is_deploying or snapshots[0].terraform.is_busy:
         return "a deployment is in progress"
-    return next(_problems(snapshots, [*snapshot.hosts_of(snapshots)]), "")
+
+    def counts(trouble: Trouble) -> bool:
+        return not to_repair or trouble.host != to_repair or trouble.kind in OPERATOR_KINDS
+
+    others = [name for name in snapshot.hosts_of(snapshots) if name != to_repair]
+    return next(_problems(snapshots, others, counts), "")
 
 
 def of_this_node(snapshots: Sequence[Snapshot]) -> str:
     """Return why this node could not carry traffic now."""
     name = snapshots[0].name
-    return next(_problems(snapshots, [name], only_host=name), "")
+
+    def counts(trouble: Trouble) -> bool:
+        return trouble.host == name and trouble.kind != "path-failed"  # a switchover is the test that ends it
+
+    return next(_problems(snapshots, [name], counts), "")
 
 
 def active_nodes(snapshots: Sequence[Snapshot]) -> set[str]:
@@ -53,15 +54,13 @@ def is_drained(snapshots: Sequence[Snapshot]) -> bool:
     return is_served and snapshots[0].name not in active_nodes(snapshots)
 
 
-def _problems(snapshots: Sequence[Snapshot], names: Sequence[str], only_host: str = "") -> Iterator[str]:
+def _problems(snapshots: Sequence[Snapshot], names: Sequence[str], counts: Callable[[Trouble], bool]) -> Iterator[str]:
     if any(seen.cluster is None for seen in snapshots):
         yield "Pacemaker does not respond"
     for trouble in troubles.find_all(snapshots):
-        # A switchover to the node is the test that ends a path failure.
-        is_irrelevant = only_host and (trouble.host != only_host or trouble.kind == "path-failed")
-        if trouble.kind not in HARMLESS_KINDS and not is_irrelevant:
+        if trouble.blocks(problems.WINDOW) and counts(trouble):
             yield trouble.text
     for seen in snapshots:
         for name in names:
-            if seen.cluster and name in seen.cluster.hosts and not troubles.is_ready(seen, name):
+            if seen.cluster and name in seen.cluster.hosts and not troubles.would_take_over(seen, name):
                 yield f"{name} could not take over {seen.service.whom}"

@@ -30,8 +30,17 @@ def learn_result(own: Progress, peers: Mapping[str, Progress]) -> Progress:
     def rank(each: Progress) -> tuple[int, int]:
         return each.last_run, RESULTS.index(each.last_result) if each.last_result in RESULTS else -1
 
-    newest = max([own, *peers.values()], key=rank)
-    own = own._replace(last_run=newest.last_run, last_result=newest.last_result, last_reason=newest.last_reason)
+    nodes = [own, *peers.values()]
+    newest = max(nodes, key=rank)
+    # A success does not count if another node has ended the same run with a worse result.
+    successes = (each.succeeded_at if rank(each)[0] < newest.last_run else each.last_success for each in nodes)
+    own = own._replace(
+        last_run=newest.last_run,
+        last_result=newest.last_result,
+        last_reason=newest.last_reason,
+        last_success=max(successes),
+        last_failure=max(each.failed_at for each in nodes),
+    )
     return close(own) if own.is_open and own.run <= own.last_run else own
 
 
@@ -53,14 +62,14 @@ def begin_if_due(
     if latest < start and now < start + window.seconds:
         return _begin(own, name, start, start + window.seconds)
     # After a failure, the same updates could break each replacement in turn.
-    if own.is_new and peers and own.last_run and own.last_result != FAILED:
+    if own.is_new and peers and own.last_run and not own.suspects_updates:
         return _begin(own, name, max(int(now), latest + 1), int(now) + CATCH_UP_SECONDS, only=name)
     return own
 
 
 def _begin(own: Progress, name: str, run: int, until: int, only: str = "") -> Progress:
     takes_part = only in ("", name)
-    begun = close(own)._replace(run=run, until=until, is_open=True, only=only, has_updates=False)
+    begun = close(own)._replace(run=run, until=until, is_open=True, only=only, has_updates=False, shortfall="")
     return begun._replace(stage=CHECKING if takes_part else DONE, is_new=own.is_new and not takes_part)
 
 
@@ -68,7 +77,8 @@ def end(own: Progress, result: str, reason: str = "") -> Progress:
     """End the run. That of a new instance is recorded only if it fails, because the next window does the same."""
     if own.only and result != FAILED:
         return close(own)
-    return close(own)._replace(last_run=own.run, last_result=result, last_reason=reason)
+    ended = close(own)._replace(last_success=own.succeeded_at, last_failure=own.failed_at)
+    return ended._replace(last_run=own.run, last_result=result, last_reason=reason)
 
 
 def close(own: Progress) -> Progress:

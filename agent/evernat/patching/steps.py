@@ -1,61 +1,79 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Carry out the steps of a patch run on this node. Each raises StepError.
+"""Carry out the steps of a patch run on this node.
 
-The scripts that find the updates are those of the playbook `upgrade`, which the cluster role installs.
+A step raises Postponed if it may be tried again, and StepError if the run must end. Both messages continue a sentence
+that begins with the node's name.
 """
 
 from __future__ import annotations
 
 import json
-import subprocess
 import time
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
-from evernat.health import snapshot
+from _evernat_core import apt_sources, upgrades
+from _evernat_core.apt import Apt, PackageError, Postponed, error_of
+from evernat.health import needs_restart, snapshot
 from evernat.patching import obstacles
+from evernat.patching.turns import Findings
+from evernat.state import path_failure
 from evernat.util import process
 
-if TYPE_CHECKING:
-    from collections.abc import Sequence
+StepError = PackageError
 
 COMMAND = "/usr/local/bin/evernat"
-SCRIPTS = "/usr/local/lib/evernat-patch"
-APT = ["apt-get", "-qy", "-o", "DPkg::Lock::Timeout=300", "-o", "Dpkg::Use-Pty=0"]
-KEEP_OWN_FILES = ["-o", "Dpkg::Options::=--force-confdef", "-o", "Dpkg::Options::=--force-confold"]
-INSTALL_SECONDS, COMMAND_SECONDS = 3600.0, 600.0
+COMMAND_SECONDS = 600.0
 REJOIN_SECONDS = 180.0  # a restarted Pacemaker can be out of the cluster for a minute
 SHUTDOWN_SECONDS = 300.0  # until a reboot must have ended this process
 PROOF_SECONDS, TRACE_INTERVAL = 60.0, 10.0  # how long a patched node must carry traffic, and how often that is tested
 ATTEMPTS, RETRY_SECONDS = 3, 2.0  # of a test, or of the switchover away from a node that has failed it
+NOT_FORWARDED = "did not forward traffic after its updates"
 
 
-class StepError(Exception):
-    """A step has failed. The message continues a sentence that begins with the node's name."""
+class Restarts(NamedTuple):
+    """What makes the installed updates take effect."""
 
-
-class Updates(NamedTuple):
-    """What this node needs to be up to date."""
-
-    has_packages: bool
-    restarts: list[str]  # systemd units
+    units: list[str]
     needs_reboot: bool
 
 
-def find_updates(boot: str) -> Updates:
-    """List the pending work. `boot` is the value of cluster_boot."""
-    lines = _run("could not list its updates", ["bash", f"{SCRIPTS}/list-upgrades.sh"]).splitlines()
-    restarts = [line.removeprefix("restart ") for line in lines if line.startswith("restart ")]
-    needs_reboot = boot == "always" or (boot == "needed" and "needs a reboot" in lines)
-    return Updates("has packages to upgrade" in lines, restarts, needs_reboot)
+def _apt() -> Apt:
+    return Apt(lambda output: print(output, end="", flush=True))
 
 
-def refresh_package_lists() -> None:
-    _run("could not refresh its package lists", ["sh", f"{SCRIPTS}/refresh-package-lists.sh"])
+def check(boot: str, is_patient: bool) -> Findings:
+    """Find and download the updates. `boot` is the value of cluster_boot.
+
+    is_patient: wait for the security source and for missing downloads, instead of continuing without them.
+    """
+    apt = _apt()
+    sources = apt_sources.refresh(apt)
+    if sources.is_security_down and is_patient:
+        raise Postponed(sources.shortfall)
+    work = upgrades.find(apt)
+    missing = upgrades.download(apt) if work.packages else ""
+    if missing and is_patient:
+        raise Postponed(missing)
+    return Findings(
+        has_updates=bool(work.packages or work.unfinished or any(_restarts(work, boot))),
+        is_unfinished=bool(work.unfinished),
+        shortfall=sources.shortfall or work.shortfall,
+        source_error=sources.error,
+    )
+
+
+def find_restarts(boot: str) -> Restarts:
+    return _restarts(upgrades.find(_apt()), boot)
+
+
+def _restarts(work: upgrades.Work, boot: str) -> Restarts:
+    return Restarts(work.restarts, boot == "always" or (boot == "needed" and bool(work.reboot_reasons)))
 
 
 def drain(name: str) -> None:
-    """Move all traffic to other nodes."""
+    """Move all traffic to other nodes, once apt is free."""
+    _apt().wait_for_locks()
     _move("could not be drained", "--from", name)
     require_drained()
 
@@ -69,35 +87,66 @@ def require_drained() -> None:
         time.sleep(RETRY_SECONDS)
 
 
-def install() -> None:
-    _run("could not finish an interrupted installation", ["dpkg", "--force-confold", "--configure", "--pending"])
-    _run("could not install its updates", [*APT, *KEEP_OWN_FILES, "dist-upgrade"], INSTALL_SECONDS)
+def install() -> str:
+    """Install the updates. Return why some remain, or an empty string."""
+    return upgrades.install(_apt())
 
 
-def restart(updates: Updates) -> None:
+def restart(restarts: Restarts) -> None:
     """Reboot, which ends this process, or restart the services whose restart was deferred."""
-    if updates.needs_reboot:
-        _run("could not reboot", ["systemctl", "reboot"])
+    if restarts.needs_reboot:
+        _systemctl("could not reboot", "reboot")
         time.sleep(SHUTDOWN_SECONDS)
         raise StepError("did not reboot")
-    if updates.restarts:  # in one command: a Pacemaker that starts twice is out of the cluster for a minute
-        _run("could not restart its services", ["systemctl", "restart", *updates.restarts])
+    if restarts.units:  # in one command: a Pacemaker that starts twice is out of the cluster for a minute
+        _systemctl("could not restart its services", "restart", *restarts.units)
     process.run([COMMAND, "updates", "tell"], COMMAND_SECONDS)
+
+
+def verify(boot: str) -> None:
+    """Check that the packages are complete, and that the newest kernel runs. Traffic would prove nothing otherwise."""
+    upgrades.check(_apt())
+    if boot != "never" and (reason := needs_restart.outdated_kernel()):
+        raise StepError(f"has not booted its newest kernel: {reason}")
 
 
 def prove(name: str, is_home: bool) -> None:
     """Take the traffic, and test it for a while. After a failure, the traffic is on another node again."""
-    _move("did not take over after its updates", name, *(["--service", name] if is_home else []))
-    end = time.monotonic() + PROOF_SECONDS
-    while not (problem := _forwarding_problem()):
-        if time.monotonic() >= end:
-            return
-        time.sleep(TRACE_INTERVAL)
+    service_ids = [seen.settings.service_id for seen in snapshot.take(is_root=True) if seen.settings]
+    try:
+        _move("did not take over after its updates", name, *(["--service", name] if is_home else []))
+    except StepError:
+        if reason := next(filter(None, map(path_failure.read, service_ids)), ""):  # the agent has rolled back
+            _record_failure(service_ids, reason)
+        raise
+    if problem := _watch_forwarding():
+        _hand_back(name)
+        _record_failure(service_ids, problem)
+        raise StepError(f"{NOT_FORWARDED}: {problem}")
+    for service_id in service_ids:
+        if path_failure.read(service_id).startswith(NOT_FORWARDED):
+            path_failure.clear(service_id)
+
+
+def _record_failure(service_ids: list[str | None], reason: str) -> None:
+    """Mark this node as not ready for any egress IP: an update does not break only the one that was tested."""
+    for service_id in service_ids:
+        path_failure.record(service_id, f"{NOT_FORWARDED}: {reason.removeprefix(f'{NOT_FORWARDED}: ')}")
+
+
+def _hand_back(name: str) -> None:
     for _attempt in range(ATTEMPTS):
         if process.run([COMMAND, "move", "--from", name], COMMAND_SECONDS).returncode == 0:
-            break
+            return
         time.sleep(RETRY_SECONDS)
-    raise StepError(f"did not forward traffic after its updates: {problem}")
+
+
+def _watch_forwarding() -> str:
+    """Return the first problem within PROOF_SECONDS, or an empty string."""
+    end = time.monotonic() + PROOF_SECONDS
+    while not (problem := _forwarding_problem()) and time.monotonic() < end:
+        time.sleep(TRACE_INTERVAL)
+    return problem
 
 
 def _forwarding_problem() -> str:
@@ -109,7 +158,7 @@ def _forwarding_problem() -> str:
         done = process.run([COMMAND, "trace"], COMMAND_SECONDS)
         if done.returncode == 0:
             return ""
-    return _last_lines(done)
+    return error_of(done)
 
 
 def _move(failure: str, *options: str) -> None:
@@ -117,19 +166,13 @@ def _move(failure: str, *options: str) -> None:
     try:
         report: dict[str, Any] = json.loads(done.stdout)
     except ValueError:
-        report = {"text": _last_lines(done)}
+        report = {"text": error_of(done)}
     print(report["text"], flush=True)
     if done.returncode:
         raise StepError(f"{failure}: {report['text']}")
 
 
-def _run(failure: str, argv: Sequence[str], seconds: float = COMMAND_SECONDS) -> str:
-    done = process.run(argv, seconds)
-    print(done.stdout, done.stderr, sep="", end="", flush=True)
+def _systemctl(failure: str, *arguments: str) -> None:
+    done = process.run(["systemctl", *arguments], COMMAND_SECONDS)
     if done.returncode:
-        raise StepError(f"{failure}: {_last_lines(done)}")
-    return done.stdout
-
-
-def _last_lines(done: subprocess.CompletedProcess[str]) -> str:
-    return " ".join(line.strip() for line in (done.stderr or done.stdout).splitlines()[-3:])
+        raise StepError(f"{failure}: {error_of(done)}")

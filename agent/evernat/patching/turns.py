@@ -24,7 +24,8 @@ from evernat.state.patching import (
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping, Sequence
 
-WAIT, CHECK, INSTALL, PROVE = "wait", "check", "install", "prove"  # the actions, which steps.py carries out
+# The actions, which steps.py carries out. VERIFY checks the patched node, and PROVE also gives it the traffic.
+WAIT, CHECK, INSTALL, VERIFY, PROVE = "wait", "check", "install", "verify", "prove"
 TURN_SECONDS = 3 * 3600  # longer than the timeouts of a node's steps together
 
 
@@ -40,6 +41,17 @@ class View(NamedTuple):
     obstacle: str  # why no node may begin
     unready: str  # why this node could not take over
     boot_timeout: float
+    has_path_failure: bool = False  # client traffic has failed on this node, and has not passed since
+    is_scheduled: bool = False  # the window has begun the run, and not a user
+
+
+class Findings(NamedTuple):
+    """The result of this node's check for updates. `Progress` explains the last two fields."""
+
+    has_updates: bool
+    is_unfinished: bool = False  # an earlier installation has failed, or was interrupted
+    shortfall: str = ""
+    source_error: str = ""
 
 
 class Decision(NamedTuple):
@@ -58,7 +70,7 @@ def decide(own: Progress, view: View) -> Decision:
     if started := next((name for name, each in nodes.items() if each.stage in STARTED), ""):
         return Decision(_give_turn(own, started, view))
     if view.nodes and all(name in nodes and nodes[name].stage == DONE for name in view.nodes):
-        return Decision(runs.end(own, SUCCEEDED))
+        return Decision(_conclude(own, nodes))
     if own.only == view.name and view.name in view.active:  # outside the window, no traffic is moved
         return Decision(_wait(own._replace(stage=DONE), ""))
     if view.now >= own.until:
@@ -71,10 +83,52 @@ def decide(own: Progress, view: View) -> Decision:
     return _take_turns(own, nodes, view)
 
 
-def after_check(own: Progress, has_updates: bool) -> Progress:
+def after_check(own: Progress, found: Findings) -> Progress:
+    is_unproven = own.is_unproven or found.is_unfinished  # so it goes first
     return own._replace(
-        stage=PENDING if has_updates or own.is_unproven else DONE, has_updates=has_updates, waits_for=""
+        stage=PENDING if found.has_updates or is_unproven else DONE,
+        is_unproven=is_unproven,
+        has_updates=found.has_updates,
+        shortfall=found.shortfall,
+        source_error=found.source_error,
+        waits_for="",
     )
+
+
+def after_turn(own: Progress) -> Progress:
+    return _wait(own._replace(stage=DONE), "")
+
+
+def postpone(own: Progress, reason: str) -> Progress:
+    """Give up the turn, and begin again with the check."""
+    return _wait(own._replace(stage=CHECKING), reason)
+
+
+def is_patient(own: Progress, now: int) -> bool:
+    """Return whether to wait for a mirror. The second half of the window is for the updates that are available."""
+    return now < (own.run + own.until) / 2
+
+
+def node_to_repair(own: Progress, shown: Mapping[str, Progress], nodes: Sequence[str], active: Collection[str]) -> str:
+    """Return the standby that a failed run has left behind, or an empty string.
+
+    It gets the next turn. Its own problems are no obstacle to that, because an update may be their fix.
+    """
+    if not own.suspects_updates:
+        return ""
+    for name in reversed(nodes):
+        node = shown.get(name)
+        if node and node.is_unproven and name not in active and (node.run, node.stage) != (own.run, DONE):
+            return name
+    return ""
+
+
+def _conclude(own: Progress, nodes: Mapping[str, Progress]) -> Progress:
+    """End a run in which all nodes are done."""
+    for name, node in sorted(nodes.items()):
+        if node.shortfall:
+            return runs.end(own, SKIPPED, f"{name} {node.shortfall}")
+    return runs.end(own, SUCCEEDED)
 
 
 def _take_turns(own: Progress, nodes: Mapping[str, Progress], view: View) -> Decision:
@@ -91,7 +145,9 @@ def _take_turns(own: Progress, nodes: Mapping[str, Progress], view: View) -> Dec
     if first != view.name or not is_agreed:
         return Decision(own)
     if own.has_updates:
-        return Decision(own._replace(stage=INSTALLING, is_unproven=True), INSTALL)
+        return Decision(own._replace(stage=INSTALLING), INSTALL)
+    if view.has_path_failure and view.is_scheduled:  # the same test would cost the same downtime each week
+        return Decision(runs.end(own, FAILED, f"{view.name} has failed to forward, and has no update that could help"))
     return Decision(own._replace(stage=REJOINING, rejoining_since=view.now))
 
 
@@ -105,9 +161,10 @@ def _continue_own_turn(own: Progress, view: View) -> Decision:
     if any(name not in view.shown for name in view.nodes) and view.now - own.rejoining_since < view.boot_timeout:
         return Decision(own)
     has_successor = any(each.run == own.run and each.stage == PENDING for each in view.shown.values())
-    if not own.only and (view.is_home or has_successor or view.name in view.active):
+    needs_proof = view.is_home or has_successor or view.name in view.active or view.has_path_failure
+    if needs_proof and not own.only:
         return Decision(own._replace(stage=PROVING), PROVE)
-    return Decision(_wait(own._replace(stage=DONE), ""))  # with a floating ENI, another switchover would be downtime
+    return Decision(own, VERIFY)  # with a floating ENI, another switchover would be downtime
 
 
 def _watch_turn(own: Progress, view: View) -> Progress | None:

@@ -7,6 +7,7 @@ The progress is on disk, because it has to survive the reboot. Each node also sh
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import time
@@ -17,6 +18,7 @@ from evernat.state import change_marker, directory
 
 SETTINGS_FILE = "/etc/evernat/patching.json"  # written by the cluster role
 PROGRESS_FILE = f"{directory.PATH}/patching.json"
+FALLBACK_FILE = "/run/evernat-patching.json"  # has the newer progress while the disk is full
 HOLD_FILE = "/run/evernat-deployment"  # the playbooks create it while they run
 MAX_TEXT_CHARS = 400
 
@@ -39,6 +41,7 @@ class Settings(NamedTuple):
     window: maintenance_window.Window
     boot: str
     boot_timeout: float
+    since: float = 0  # the Unix time of their last change
 
 
 class Progress(NamedTuple):
@@ -54,6 +57,8 @@ class Progress(NamedTuple):
     only: str = ""  # the new instance for which alone the run takes place
     stage: str = ""
     has_updates: bool = False
+    shortfall: str = ""  # why this node is not up to date even when it is done
+    source_error: str = ""  # of the apt sources that failed in this node's last check
     rejoining_since: int = 0
     waits_for: str = ""
     # The node that this node allows to be patched. A node begins only if all nodes name it.
@@ -65,6 +70,22 @@ class Progress(NamedTuple):
     last_run: int = 0
     last_result: str = ""
     last_reason: str = ""
+    # The last runs with these results. Up to version 0.6.0, only `last_result` was stored.
+    last_success: int = 0
+    last_failure: int = 0
+
+    @property
+    def succeeded_at(self) -> int:
+        return self.last_run if self.last_result == SUCCEEDED else self.last_success
+
+    @property
+    def failed_at(self) -> int:
+        return self.last_run if self.last_result == FAILED else self.last_failure
+
+    @property
+    def suspects_updates(self) -> bool:
+        """Whether a run has failed, and none has succeeded since."""
+        return self.last_result == FAILED or self.failed_at > self.succeeded_at
 
 
 def parse(text: str) -> Progress:
@@ -90,28 +111,44 @@ def read_settings() -> Settings | None:
     try:
         with open(SETTINGS_FILE, encoding="utf-8") as file:
             given = json.load(file)
+            since = os.fstat(file.fileno()).st_mtime
         window = maintenance_window.parse(given["window"])
-        return window and Settings(window, given["boot"], float(given["boot_timeout"]))
+        return window and Settings(window, given["boot"], float(given["boot_timeout"]), since)
     except (OSError, ValueError, KeyError):
         return None
 
 
 def read() -> Progress:
-    try:
-        with open(PROGRESS_FILE, encoding="utf-8") as file:
+    for path in (FALLBACK_FILE, PROGRESS_FILE):
+        with contextlib.suppress(OSError, ValueError), open(path, encoding="utf-8") as file:
             return parse(file.read())
-    except (OSError, ValueError):
-        return Progress()
+    return Progress()
 
 
 def write(progress: Progress) -> None:
-    """Replace the file, so that it also survives a crash. Raises OSError."""
-    directory.make()
-    with open(f"{PROGRESS_FILE}.new", "w", encoding="utf-8") as file:
-        file.write(dump(progress))
+    """Store the progress, on disk if possible. Raises OSError."""
+    try:
+        directory.make()
+        _replace(PROGRESS_FILE, dump(progress))
+    except OSError:
+        _replace(FALLBACK_FILE, dump(progress))
+    else:
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(FALLBACK_FILE)
+
+
+def is_on_disk() -> bool:
+    """Return whether the stored progress would survive a reboot."""
+    return not os.path.exists(FALLBACK_FILE)
+
+
+def _replace(path: str, text: str) -> None:
+    """Replace a file, so that it also survives a crash."""
+    with open(f"{path}.new", "w", encoding="utf-8") as file:
+        file.write(text)
         file.flush()
         os.fsync(file.fileno())
-    os.replace(file.name, PROGRESS_FILE)
+    os.replace(file.name, path)
 
 
 def is_held() -> bool:
@@ -123,9 +160,10 @@ def is_held() -> bool:
 
 
 def suspends_failback() -> bool:
-    """Return whether this node is being patched, or has not carried traffic since that failed."""
+    """Return whether a failback would interrupt a run, or would go to a node whose updates are suspect."""
     if not os.path.exists(SETTINGS_FILE):
         return False
     progress = read()
-    is_started = progress.is_open and progress.stage in STARTED
-    return is_started or (progress.is_unproven and progress.last_result == FAILED)
+    if progress.is_open and (progress.turn or progress.stage in (PENDING, *STARTED)):
+        return True
+    return progress.is_unproven and progress.suspects_updates

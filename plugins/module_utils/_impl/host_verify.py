@@ -20,6 +20,8 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 from urllib.parse import urlsplit
 
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import problems
+
 CommandResult = dict[str, Any]  # a command's result: rc, stdout and stderr
 
 EGRESS_TIMEOUT_SECONDS = 10.0  # for each step of a connection to the internet
@@ -29,16 +31,6 @@ TRACE_BLOCKED_EXIT_CODE = 2
 TRACE_ATTEMPTS = 4
 TRACE_RETRY_SECONDS = 2.0
 NOT_STARTED_EXIT_CODE = 127  # the exit code reported for a command that cannot be started
-# The kinds of problem that a verification reports as warnings: Terraform's configuration does not reach a node, events
-# or metrics are not delivered, failback is suspended, clients use another NAT, or patching or the SSM Agent has failed.
-# Clients have NAT, and the run that fixes them must pass these checks.
-WARNING_KINDS = (
-    "change-failed", "not-syncing", "events", "alarms", "path-failed", "bypass", "cutover", "patch-failed",
-    "session-manager",
-)  # fmt: skip
-# The kinds of problem in `evernat status` that do not fail a verification. Some are fixed by a switchover, which only
-# starts if the verification passes. "rights" means missing IAM permissions that the cluster can work without.
-NON_FATAL_KINDS = ("updates", "reboot", "throttled", "rights", *WARNING_KINDS)
 
 
 def run_checks(checks: Mapping[str, Any], pause: Callable[[float], None] = time.sleep) -> dict[str, CommandResult]:
@@ -100,7 +92,7 @@ def fatal_troubles(pair: Mapping[str, Any]) -> list[dict[str, Any]]:
     return [
         each
         for each in pair.get("troubles") or []
-        if each["kind"] not in NON_FATAL_KINDS and (each["kind"], each.get("level")) != ("no-nat", "info")
+        if problems.blocks(each["kind"], problems.VERIFY) and (each["kind"], each.get("level")) != ("no-nat", "info")
     ]
 
 

@@ -461,6 +461,8 @@ argument_specs:
       - Puts each instance that has something to upgrade into the group C(evernat_standbys) or, if it is the active instance, C(evernat_holders).
       - If all instances are active, no two that are standbys for each other are in one group. An odd number of instances needs a third group,
         C(evernat_remaining).
+      - An instance with an unfinished installation goes into C(evernat_unfinished_standbys) or C(evernat_unfinished_active) instead.
+      - Downloads the upgrades.
       - Refuses if an instance is missing, or if the standby could not take the NAT ENI.
       - It takes the variables of C(main).
     options: {}

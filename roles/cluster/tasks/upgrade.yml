@@ -26,17 +26,11 @@
   changed_when: false
   when: __cluster_wanted.services | length > 0
 
-- name: Refresh the package lists
-  ansible.builtin.import_tasks: refresh_package_lists.yml
-
-- name: Upgrade Debian's packages
-  ansible.builtin.apt:
-    upgrade: dist
-    lock_timeout: 300
-
 # Afterwards, __cluster_wants_boot is true if a reboot is needed, and __cluster_restarts lists the systemd services that need a restart.
-- name: Check whether a reboot is needed
-  ansible.builtin.import_tasks: read_upgrades.yml
+- name: Upgrade Debian's packages
+  evernat.aws.nat_host_packages:
+    step: install
+  register: __cluster_upgrades
 
 # Use a single command: if Pacemaker starts twice within a few seconds, the node is out of the cluster for a minute.
 - name: Run deferred service restarts # noqa: command-instead-of-module
@@ -48,6 +42,21 @@
   ansible.builtin.reboot:
     reboot_timeout: "{{ cluster_boot_timeout }}"
   when: __cluster_wants_boot
+
+- name: Check the result of the reboot
+  evernat.aws.nat_host_packages:
+    step: list
+  register: __cluster_after_boot
+  when: __cluster_wants_boot and not ansible_check_mode
+
+- name: Check that the updates have taken effect
+  ansible.builtin.assert:
+    that: __cluster_after_boot.reboot_reasons | length == 0
+    fail_msg: >-
+      After its reboot, {{ inventory_hostname }} still needs one: {{ __cluster_after_boot.reboot_reasons | join('; ') }}.
+      Fix its boot loader, or remove that kernel, and run the playbook again.
+    quiet: true
+  when: __cluster_wants_boot and not ansible_check_mode
 
 - name: Wait until this node has rejoined
   ansible.builtin.command: "{{ __cluster_command }} status --json"

@@ -222,12 +222,13 @@ __cluster_sole_holder: >-
 __cluster_order: "{{ __cluster_node_names | evernat.aws.cluster_order }}"
 # This node's upgrade batch.
 __cluster_upgrade_group: >-
-  {{ __cluster_order[inventory_hostname].turn if __cluster_report.services is defined else
+  {{ ('unfinished_active' if inventory_hostname in __cluster_serving else 'unfinished_standbys') if __cluster_upgrades.unfinished | length > 0 else
+     __cluster_order[inventory_hostname].turn if __cluster_report.services is defined else
      'holders' if __cluster_active_node == inventory_hostname else 'standbys' }}
-__cluster_has_upgrades: "{{ 'has packages to upgrade' in __cluster_upgrades.stdout_lines or __cluster_restarts | length > 0 }}"
-__cluster_restarts: "{{ __cluster_upgrades.stdout | regex_findall('(?m)^restart (.+)$') }}"
+__cluster_has_upgrades: "{{ (__cluster_upgrades.packages + __cluster_upgrades.unfinished + __cluster_restarts) | length > 0 }}"
+__cluster_restarts: "{{ __cluster_upgrades.restarts }}"
 __cluster_wants_boot: >-
-  {{ __cluster_wanted.boot == 'always' or (__cluster_wanted.boot == 'needed' and 'needs a reboot' in __cluster_upgrades.stdout_lines) }}
+  {{ __cluster_wanted.boot == 'always' or (__cluster_wanted.boot == 'needed' and __cluster_upgrades.reboot_reasons | length > 0) }}
 # The node that runs the switchover. Any node could, but only the target has the duration of each step.
 # All nodes derive this value from the coordinator's status, so that they agree.
 __cluster_new_host: >-

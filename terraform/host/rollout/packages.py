@@ -9,6 +9,7 @@ what the playbook asks for, so a compromised instance cannot plant code there.
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import json
 import os
@@ -23,6 +24,8 @@ from pathlib import Path
 
 from bucket import Bucket
 
+from _evernat_core import apt_sources
+from _evernat_core.apt import Apt, PackageError
 from rollout.commands import CommandError, output_of, run
 
 APT = ["apt-get", "-qy", "-o", "DPkg::Lock::Timeout=300", "-o", "Dpkg::Use-Pty=0"]
@@ -50,12 +53,14 @@ class Packages:
         try:
             run(*APT_UPDATE)
         except CommandError:
-            saved = self._bucket.get(self._mirror_key)
-            if saved is None:
+            if _has_essential_sources():
+                print("An apt source has failed. Continuing with the others.")
+            elif saved := self._bucket.get(self._mirror_key):
+                print("Debian's mirrors cannot be reached. Using the packages in the bucket.")
+                os.environ["APT_CONFIG"] = str(unpack_mirror(saved.body, FALLBACK_MIRROR_DIR, Path("/"), _suites()))
+                run(*APT_UPDATE)
+            else:
                 raise
-            print("Debian's mirrors cannot be reached. Using the packages in the bucket.")
-            os.environ["APT_CONFIG"] = str(unpack_mirror(saved.body, FALLBACK_MIRROR_DIR, Path("/"), _suites()))
-            run(*APT_UPDATE)
         run(*APT, "install", "--no-install-recommends", "ansible-core")
 
     def end_fallback(self) -> None:
@@ -69,7 +74,8 @@ class Packages:
         self._saved_digest_file.write_text(digest)
         added = _installed() - set(json.loads(self._image_packages_file.read_text()))
         names = sorted({each.partition("=")[0] for each in added if not each.startswith("linux-image")})
-        run(*APT_UPDATE)
+        with contextlib.suppress(CommandError):  # the download fails if one of Debian's own sources is down
+            run(*APT_UPDATE)
         with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
             mirror, archive = Path(name, "mirror"), Path(name, "mirror.tar.gz")
             _copy_indexes(mirror)
@@ -104,6 +110,15 @@ def unpack_mirror(archive: bytes, folder: Path, root: Path, suites: list[str]) -
     }
     (folder / "apt.conf").write_text("".join(f'{name} "{value}";\n' for name, value in settings.items()))
     return folder / "apt.conf"
+
+
+def _has_essential_sources() -> bool:
+    """Return whether apt has Debian's security updates and the cluster's packages, after a partly failed update."""
+    try:
+        output_of(*APT, "--simulate", "install", "--no-install-recommends", "ansible-core", "pacemaker")
+        return apt_sources.has_security(apt_sources.release_files(Apt(print)))
+    except (CommandError, PackageError):
+        return False
 
 
 def _suites() -> list[str]:

@@ -12,20 +12,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from _evernat_core import bypass
+from _evernat_core.problems import ROLLOUT, blocks
 from rollout import clients, layout
 from rollout.model import ACTIVE, APPLIED, IN_SERVICE, STANDBY, Json, Report, Target
 
-# If an instance has one of these problems, a failover to it would fail or break connections.
-# "watcher" refers to the daemon that probes the peer, and "replication" to the copying of the conntrack table.
-BLOCKING_PROBLEM_KINDS = {
-    "broken",
-    "egress-down",
-    "no-cluster",
-    "not-forwarding",
-    "replication",
-    "unprepared",
-    "watcher",
-}
 # The active node's translator is down, which delays the routes. A standby without a translator is not ready.
 NAT64_DOWN_KIND = "nat64-down"
 
@@ -41,11 +31,11 @@ def role(status: Json, host: str) -> str:
 
 
 def could_take_over(status: Json, host: str) -> bool:
-    """Return whether the node is ready and has no problem that blocks a failover."""
-    problems = [
-        each for each in status.get("troubles") or () if each["kind"] in BLOCKING_PROBLEM_KINDS and each["host"] == host
-    ]
-    return bool(_node(status, host).get("ready")) and not problems
+    """Return whether a failover would go to the node, and it has no problem that blocks a rollout."""
+    node = _node(status, host)
+    is_blocked = any(each["host"] == host and blocks(each["kind"], ROLLOUT) for each in status.get("troubles") or ())
+    takes_over = node.get("takes_over", node.get("ready"))  # up to version 0.6.0, `ready` had this meaning
+    return bool(takes_over) and not is_blocked
 
 
 def is_in_service(host: str, report: Report, own_status: Json) -> bool:

@@ -33,10 +33,6 @@ printf '[Unit]\nDefaultDependencies=no\nBefore=sysinit.target\n[Service]\nType=o
     'rm /etc/systemd/system/sysinit.target.wants/broken.service' '{}' >/etc/systemd/system/broken.service
 ln -sf ../broken.service /etc/systemd/system/sysinit.target.wants/
 """
-ROLLBACK_SECONDS = 25  # what docs/operations.md states for a switchover to a node without internet access
-DROP_FORWARDED = (
-    'nft "add table inet other; add chain inet other forward { type filter hook forward priority 0; policy drop; }"'
-)
 
 
 @pytest.fixture(scope="module")
@@ -113,35 +109,45 @@ def test_a_window_patches_and_reboots_both_nodes_and_pages_nobody(pair, clients)
     assert [each["text"] for each in pair.webhook.told if each["event"] == "trouble"] == []
 
 
-@pytest.mark.parametrize(
-    ("suffix", "command", "words"),
-    [("b", "systemctl --force poweroff", "nat-b has not returned"), ("c", DROP_FORWARDED, "after its updates")],
-    ids=["does-not-boot", "cannot-forward"],
-)
-def test_a_bad_update_stops_the_run_and_spares_the_working_node(pair, clients, suffix, command, words):
+def test_an_update_that_breaks_forwarding_spares_the_working_node_and_alarms(pair):
+    pair.restore()
+    pair.prepare()
+    unattended.check_bad_update(pair, spared=pair.holder, first=pair.standby)
+    wait_for_alert(pair, "after its updates")
+    assert [each["text"] for each in pair.webhook.told if each.get("level") == "critical"] == []
+
+
+def test_a_fixed_package_heals_the_cluster_in_the_next_window(pair):
+    holder, standby, began = pair.holder, pair.standby, time.time()
+    unattended.offer(pair, "nftables", "fixed", "nft delete table inet other || true")
+    with Clients(pair.lab) as clients, pair.moves() as moves:
+        clients.add("client")
+        unattended.open_next_window(pair)
+        run = unattended.wait_for_run(pair, holder, after=began - 1)
+        assert (run["result"], moves) == ("succeeded", [standby, holder]), run
+        unattended.wait_for_alarms(pair.lab, "OK", "", unattended.ALARM_SECONDS)
+        assert_unharmed(clients)
+    for instance in (holder, standby):
+        assert unattended.has_update(pair, instance, "fixed", "nftables")
+        assert unattended.status(pair, instance)["troubles"] == []
+
+
+def test_an_update_that_does_not_boot_spares_the_working_node(pair, clients):
     holder, boot, began = pair.holder, pair.boot_id(pair.holder), time.time()
-    unattended.offer_update(pair, suffix, AT_NEXT_BOOT.replace("{}", command))
+    unattended.offer_update(pair, "b", AT_NEXT_BOOT.replace("{}", "systemctl --force poweroff"))
     pair.run(holder, "evernat", "patch", "--now")
     run = unattended.wait_for_run(pair, holder, after=began - 1)
-    assert (run["result"], words in run["reason"]) == ("failed", True), run
-    wait_for_alert(pair, words)
-    [record] = clients.stop().values()
-    assert (pair.holder, pair.boot_id(holder), record.died()) == (holder, boot, [])
-    assert not unattended.has_update(pair, holder, suffix)
-    assert record.outages == () or command == DROP_FORWARDED
-    assert sum(outage.end - outage.start for outage in record.outages) <= ROLLBACK_SECONDS, record.outages
-    if command == DROP_FORWARDED:
-        pair.run(pair.standby, "nft", "delete table inet other")
+    assert (run["result"], "nat-b has not returned" in run["reason"]) == ("failed", True), run
+    wait_for_alert(pair, "nat-b has not returned")
+    assert (pair.holder, pair.boot_id(holder), unattended.has_update(pair, holder, "b")) == (holder, boot, False)
+    assert_unharmed(clients)
 
 
 def test_nothing_is_patched_in_a_partition(pair, clients):
     before, began = unattended.boots(pair), time.time()
     unattended.offer_update(pair, "d")
     pair.lab.cut_ring()
-    # A deployment needs a healthy cluster, so this writes the window as the role does.
-    edit = f's/"window": "[^"]*"/"window": "{unattended.window(starts_in=60, minutes=2)}"/'
-    for instance in before:
-        pair.run(instance, "sed", "-i", edit, "/etc/evernat/patching.json")
+    unattended.open_next_window(pair, minutes=2)
     for instance in before:
         run = unattended.wait_for_run(pair, instance, after=began - 1)
         assert run["result"] == "incomplete", run
@@ -153,7 +159,7 @@ def test_nothing_is_patched_in_a_partition(pair, clients):
 
 def test_the_loss_of_both_nodes_alarms(pair):
     pair.restore()
-    assert unattended.pages(pair.lab) == []
+    assert unattended.count_pages(pair.lab) == 1  # for the standby that could not forward
     unattended.check_total_outage(pair.lab)
 
 

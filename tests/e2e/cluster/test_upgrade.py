@@ -9,6 +9,7 @@ import time
 
 import pytest
 
+from lab.hosts.image import MIRROR
 from lab.topologies import ENI
 from tests.support.e2e import unattended
 from tests.support.e2e.connections import ALL, wait_until_recovered, wait_until_replicated
@@ -57,3 +58,21 @@ def test_nothing_moves_where_nothing_is_to_be_upgraded(pair: PairUnderTest) -> N
         run = pair.playbook("upgrade")
     assert moves == []
     assert run.output.count("has nothing to upgrade") == 2
+
+
+def test_an_unfinished_node_is_repaired_first_despite_a_dead_source(pair: PairUnderTest) -> None:
+    holder, standby = pair.holder, pair.standby
+    unattended.offer(pair, "nftables", "a", "[ ! -e /run/fail-postinst ] || exit 1")
+    break_it = f"rm -r /{MIRROR}/backports; touch /run/fail-postinst; apt-get -q update; apt-get -qy install nftables"
+    pair.run(holder, "sh", "-c", f"cp -r /{MIRROR}/backports /var/tmp; {break_it}", check=False, timeout=180)
+    try:
+        run = pair.playbook("upgrade", check=False)
+        assert "could not finish the installation of nftables" in " ".join(run.output.split())
+        assert (run.rc, unattended.has_update(pair, standby, "a", "nftables")) == (2, False)
+        pair.run(holder, "rm", "/run/fail-postinst")
+        assert "An apt source has failed" in pair.playbook("upgrade").output
+    finally:
+        pair.run(holder, "mv", "/var/tmp/backports", f"/{MIRROR}")
+    for instance in (holder, standby):
+        assert unattended.has_update(pair, instance, "a", "nftables")
+        assert pair.run(instance, "dpkg", "--audit") == ""

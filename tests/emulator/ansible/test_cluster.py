@@ -255,11 +255,3 @@ def test_a_pair_of_an_earlier_release_still_moves(play: Play, tmp_path: Path) ->
     calls = (tmp_path / "calls").read_text()
     assert 'attribute="#uname" operation="eq" value="nat-a"' in calls
     assert calls.rstrip().endswith("cibadmin --delete-all --force --xpath //rsc_location[@id='eni-planned-move']")
-
-
-def test_upgrade_fails_while_an_apt_source_is_unreachable_however_recent_the_lists(play: Play) -> None:
-    """Like apt-get, the stub exits with 0 after a partly failed update unless Error-Mode is set."""
-    apt = 'case "$*" in *Error-Mode=any*update) echo Failed to fetch security; exit 100 ;; esac'
-    run = play("look_for_upgrades", {"apt-get": apt, "find": "echo /var/lib/apt/lists", "evernat": "exit 0"})
-    assert run.rc != 0
-    assert "Failed to fetch security" in words(run)

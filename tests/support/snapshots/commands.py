@@ -10,9 +10,10 @@ import time
 from collections.abc import Iterator
 from unittest import mock
 
+from _evernat_core.problems import KINDS
 from evernat import __version__
 from evernat.cli import move, status
-from evernat.health import catalog, snapshot
+from evernat.health import snapshot
 from evernat.health.snapshot import Snapshot
 from evernat.pacemaker import fence_agent
 from evernat.pacemaker.cluster import Step
@@ -52,7 +53,7 @@ def _all() -> Iterator[tuple[str, str]]:
             yield f"evernat {command}, on {name}: exit code {code}", text
     yield "evernat help", _typed("help")[1]
     yield "evernat move --help", move.USAGE
-    yield "all troubles", "\n".join(f"{kind} ({level}): {remedy}" for kind, (level, remedy) in catalog.KINDS.items())
+    yield "all troubles", "\n".join(f"{kind}: {row}" for kind, row in KINDS.items())
     for agent in (ENI, EIP, WATCH):
         yield f"ocf:evernat:{agent.name} meta-data", agent.meta_data()
     yield f"{fence_agent.NAME} metadata", fence_agent.METADATA

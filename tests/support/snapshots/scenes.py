@@ -41,8 +41,8 @@ from tests.support.snapshots.world import (
     in_aws,
 )
 
-RESTARTS = "restart corosync.service\nrestart conntrackd.service\n"
-UPGRADES = f"has packages to upgrade\nneeds a reboot\n{RESTARTS}"
+RESTARTS = {"restarts": ["corosync.service", "conntrackd.service"]}
+UPGRADES = {**RESTARTS, "packages": ["linux-image-cloud-amd64"], "reboot_reasons": ["its kernel is old"]}
 OTHER_HOST = AT_WORK.replace("10.0.1.11", "10.0.1.12").replace("key 1234\n", "")  # its state before the run
 ONE_ROUTER = ["--tags", "router", "--limit", "nat-a"]
 MIGRATION = {"provision_elastic_ips": [in_aws()["addresses"][0]["PublicIp"]], "provision_replace_default_routes": True}

@@ -83,6 +83,7 @@ CLIENT = {
 }
 TABLES = ["rtb-clients", *(f"rtb-0123456789abcdef{at}" for at in range(3))]  # the last ones are those of ZONES
 AGE = {"what": "a changed route", "n": 5, "not_shown": 0, "longest_until_shown_s": 0.3, "longest_old_after_new_s": 0}
+UP_TO_DATE = {"packages": [], "unfinished": [], "restarts": [], "reboot_reasons": [], "shortfall": ""}
 # Module results that are the same in every scene.
 TOLD: dict[str, dict[str, Any]] = {
     "setup": {"ansible_facts": FACTS},
@@ -139,7 +140,7 @@ class Scene:
     is_new: bool = False  # nothing of it is in AWS yet
     is_made: bool = False  # by now
     cluster: str = AT_WORK
-    upgrades: str = ""
+    upgrades: Mapping[str, Any] = field(default_factory=dict)
     paths: Sequence[str] = ()  # files that an earlier run left on the nodes
     shown: Sequence[Any] = ()  # the hosts that AWS has, with a host per zone
     applied: Mapping[str, Any] = field(default_factory=dict)  # the variables on the instances of a Terraform cluster
@@ -163,6 +164,8 @@ class Scene:
             return {"content": base64.b64encode(inventory.encode()).decode()}
         if name in TOLD:
             return TOLD[name]
+        if name == "nat_host_packages":
+            return {**UP_TO_DATE, **({} if arguments["step"] == "list" else self.upgrades)}
         if name == "host_state":
             if self.is_new and is_first and arguments.get("packages"):
                 return {"missing": arguments["packages"]}
@@ -194,7 +197,7 @@ class Scene:
             return _said(json.dumps({"moves": moves, "refused": "", "text": "It is said what moved."}))
         if "evernat measure" in text:
             return _said(json.dumps({"runs": [{"call": 0.1, "detach": 2.5, "attach": 2.0, "link": 0.5}]}))
-        known = {"corosync/authkey": self.cluster, "apt-get": self.upgrades, "status --json": status}
+        known = {"corosync/authkey": self.cluster, "status --json": status}
         return _said(next((said for part, said in known.items() if part in text), ""))
 
     def reach(self, handler: Any, note: Callable[[dict[str, Any]], None]) -> None:

@@ -19,11 +19,12 @@ import sys
 import time
 from typing import TYPE_CHECKING, Any, Callable, Union
 
+from _evernat_core import problems
 from _evernat_core.api import ApiError
 from evernat import __version__
 from evernat.cli import usage
 from evernat.cli.measure.base import Refused
-from evernat.health import catalog, snapshot, troubles
+from evernat.health import snapshot, troubles
 from evernat.kernel import netconfig
 from evernat.util import parsers
 from evernat.util.log import one_line
@@ -120,7 +121,7 @@ def _build_measurements(service: str) -> list[Measurement]:
         raise Refused("this needs root")
     snapshots = snapshot.take(is_root=True)
     served = choose(snapshots, service)
-    found = [trouble.text for trouble in troubles.find_all(snapshots) if trouble.kind not in (catalog.EVENTS, "no-nat")]
+    found = [trouble.text for trouble in troubles.find_all(snapshots) if trouble.blocks(problems.MEASURE)]
     if found:
         raise Refused(f"the cluster has problems: {'; '.join(found)}")
     return [_measurement_for(seen) for seen in served]

@@ -10,12 +10,14 @@
       - path: /etc/evernat/patching.json
         content: "{{ __cluster_patching | to_json }}\n"
         state: "{{ 'file' if __cluster_has_window else 'absent' }}"
-      - path: /usr/local/lib/evernat-patch/refresh-package-lists.sh
-        content: "{{ lookup('ansible.builtin.file', role_path ~ '/files/refresh-package-lists.sh', rstrip=false) }}"
+      # The name sorts after the numbered files, which allow the origins.
+      - path: /etc/apt/apt.conf.d/zz-evernat-window
+        content: "{{ lookup('ansible.builtin.template', 'apt-window.conf.j2') }}"
         state: "{{ 'file' if __cluster_has_window else 'absent' }}"
-      - path: /usr/local/lib/evernat-patch/list-upgrades.sh
-        content: "{{ lookup('ansible.builtin.file', role_path ~ '/files/list-upgrades.sh', rstrip=false) }}"
-        state: "{{ 'file' if __cluster_has_window else 'absent' }}"
+      # Version 0.6.0 installed two scripts there. A run that is waiting for this deployment continues with the new agent.
+      - path: /usr/local/lib/evernat-patch
+        state: absent
+        then: systemctl try-restart evernat-patch.service
       - path: /etc/systemd/system/evernat-patch.service
         content: "{{ lookup('ansible.builtin.template', 'patch.service.j2') }}"
         state: "{{ 'file' if __cluster_has_window else 'absent' }}"

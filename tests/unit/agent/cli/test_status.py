@@ -14,6 +14,7 @@ from xml.etree import ElementTree
 import pytest
 
 from _evernat_core import drift
+from _evernat_core.problems import KINDS
 from evernat.cli import collect, status
 from evernat.health import catalog, metrics, snapshot, troubles
 from evernat.health.snapshot import Snapshot
@@ -370,7 +371,7 @@ def test_numbers_for_prometheus() -> None:
     assert 'evernat_last_move_phase_seconds{pair="nat",phase="detach"} 2.5' in lines
     assert 'evernat_api_errors_total{pair="nat",code="RequestLimitExceeded"} 3' in lines
     told = {line.split('"')[3] for line in lines if line.startswith("evernat_trouble{")}
-    assert told == set(catalog.KINDS) - {catalog.ELSEWHERE}
+    assert told == set(KINDS) - {catalog.ELSEWHERE}
     names = [line.split()[2] for line in lines if line.startswith("# TYPE")]
     assert len(names) == len(set(names))
 

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from _evernat_core.maintenance_window import Window
+from _evernat_core.problems import KINDS
 from evernat.cli import status
 from evernat.egress.condition import Condition
 from evernat.health import catalog, fixes, outage, snapshot, troubles
@@ -127,8 +128,10 @@ def all_wrong(found: Snapshot) -> None:
     found.unserved_subnets = [subnets.Unserved("subnet-1", "10.0.5.0/24", "rtb-1", subnets.NOT_LISTED, True)]
     found.undelivered = [("setup", "evernat-events.path has failed")]
     found.lacks_ssm_agent, found.alarm_metrics = True, alarms.Published('{"error": "AccessDenied"}')
-    found.patch_settings = patching.Settings(Window(0, 3600), "needed", 600)
+    found.patch_settings = patching.Settings(Window(0, 3600), "needed", 600, since=1)
     found.patch_progress = patching.Progress(turn="nat-b" if found.here else "", last_result=patching.FAILED)
+    found.patch_progress = found.patch_progress._replace(source_error="no Release file")
+    found.end_of_support = ("Debian 11", "2026-08-31")
     if found.tool == managed.TERRAFORM:
         found.terraform = terraform.State({"checked": 0, "failed": {"host": "nat-b", "reason": "a bad value"}})
 
@@ -164,7 +167,7 @@ def test_no_remedy_costs_connections_or_nat_in_any_state(tool: str) -> None:
             for command in COMMAND.findall(trouble.remedy):
                 assert is_harmless(command), f"{name}: {trouble.kind} advises: {command}"
     known_elsewhere = {"no-cluster", "no-quorum"}
-    assert set(catalog.KINDS) - kinds - known_elsewhere == (set() if tool == "terraform" else OF_ROLLOUT)
+    assert set(KINDS) - kinds - known_elsewhere == (set() if tool == "terraform" else OF_ROLLOUT)
 
 
 # What a fix must not mention, by the tool that built the cluster.
@@ -179,7 +182,7 @@ FOREIGN = {
 
 def all_fixes(tool: str) -> Iterator[tuple[str, str]]:
     """Yield each kind's default fix, and the fixes in all states, for a cluster with three replication ports."""
-    for kind in catalog.KINDS.keys() - OF_ROLLOUT:
+    for kind in KINDS.keys() - OF_ROLLOUT:
         found, trouble = seen(), catalog.Trouble(kind, "nat-a", "")
         found.tool, found.sync_ports = tool, "4000-4002"
         troubles._find_remedy(trouble, found)
@@ -196,7 +199,7 @@ def all_fixes(tool: str) -> Iterator[tuple[str, str]]:
 def test_each_fix_applies_to_the_tool_that_built_the_cluster(tool: str) -> None:
     tables = {name: table for name, table in vars(fixes).items() if name.isupper() and isinstance(table, dict)}
     assert all(table.keys() == {*managed.TOOLS} for table in tables.values())
-    assert tables.pop("BY_KIND")[tool].keys() <= catalog.KINDS.keys()
+    assert tables.pop("BY_KIND")[tool].keys() <= KINDS.keys()
     for name, fix in {*all_fixes(tool), *((name, table[tool]) for name, table in tables.items())}:
         assert not re.search(FOREIGN[tool], fix), f"{name}: {fix}"
         assert tool != "terraform" or "INVENTORY" not in fix or "output inventory" in fix, f"{name}: {fix}"

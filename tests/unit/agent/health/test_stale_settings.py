@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import pytest
 
+from _evernat_core import fix_phrases
 from evernat.health import fixes, troubles
 from evernat.state.managed import CONFIGURE, SITE, TERRAFORM
 from evernat.state.subnets import NOT_APPLIED, NOT_LISTED, UNKNOWN_TABLE, Unserved
@@ -19,7 +20,12 @@ def subnet(number: int, cause: str, alerts: bool) -> Unserved:
 def test_an_outdated_node_is_reported_and_remains_the_last_resort() -> None:
     seen = changed(outdated_nodes=["nat-b", "not-of-this-service"])
     (found,) = troubles.find(seen)
-    assert (found.kind, found.host, found.level, found.remedy) == ("outdated", "nat-b", "warning", fixes.SITE_DEPLOY)
+    assert (found.kind, found.host, found.level, found.remedy) == (
+        "outdated",
+        "nat-b",
+        "warning",
+        fix_phrases.SITE_DEPLOY,
+    )
     assert troubles.is_ready(seen, "nat-b")
 
 
@@ -41,7 +47,7 @@ def test_an_omitted_subnet_is_information(tool: str, cause: str, fix: str) -> No
 def test_a_warning_names_only_the_subnets_that_cause_it() -> None:
     subnets = [subnet(2, NOT_LISTED, False), *(subnet(number, NOT_APPLIED, True) for number in range(3, 10))]
     (found,) = troubles.find(changed(unserved_subnets=subnets))
-    assert (found.level, found.remedy) == ("warning", fixes.SITE_DEPLOY)
+    assert (found.level, found.remedy) == ("warning", fix_phrases.SITE_DEPLOY)
     assert found.text.startswith("no NAT for subnet-3 (10.0.3.0/24, rtb-1), ")
     assert " and 2 more: " in found.text
 

@@ -1,117 +1,14 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the patch loop on simulated nodes, which take turns in random order on a virtual clock."""
+"""Test the order and the results of patch runs on simulated nodes."""
 
 from __future__ import annotations
 
-import random
-from dataclasses import dataclass, field
-from types import SimpleNamespace
-
 import pytest
 
-from _evernat_core.maintenance_window import FIRST_MONDAY, WEEK, Window
-from evernat.patching import loop, steps, turns
-from evernat.state import patching
-from evernat.state.patching import FAILED, SKIPPED, SUCCEEDED, Progress
-
-START, BOOT_SECONDS = FIRST_MONDAY + 2900 * WEEK, 90
-SETTINGS = patching.Settings(Window(0, 3600), "needed", 600)
-
-
-class Reboot(BaseException):
-    """The end of the loop's process."""
-
-
-@dataclass
-class Node:
-    name: str
-    instance: str
-    progress: Progress = field(default_factory=Progress)
-    shown: Progress | None = None
-    up_at: float = 0
-    has_updates: bool = True
-    fault: str = ""  # what the update breaks: "boot" or "forwarding"
-
-
-class Cluster:
-    """`homes` are the preferred nodes. Without any, the cluster has a floating ENI."""
-
-    def __init__(self, monkeypatch, names, homes, seed):
-        self.nodes = {name: Node(name, f"i-{name}") for name in names}
-        self.holders = {home: home for home in homes} or {"eni": names[0]}
-        self.now, self.random, self.events = START - 300, random.Random(seed), []
-        self.obstacle, self.is_partitioned = "", False
-        clock = SimpleNamespace(time=lambda: self.now, sleep=lambda seconds: None)
-        replacements = {
-            loop: {"time": clock, "_view": self.view, "_take_request": lambda: False},
-            loop.identity: {"read": lambda: SimpleNamespace(instance_id=self.node.instance)},
-            loop.board: {
-                "own_name": lambda: self.node.name,
-                "read": lambda: {each.name: each.shown for each in self.members() if each.shown},
-                "show": lambda progress: setattr(self.node, "shown", progress),
-            },
-            patching: {"read": lambda: self.node.progress, "write": lambda new: setattr(self.node, "progress", new)},
-            steps: {
-                "refresh_package_lists": lambda: None,
-                "require_drained": lambda: None,
-                "find_updates": lambda boot: steps.Updates(self.node.has_updates, [], False),
-                **{name: getattr(self, name) for name in ("drain", "install", "restart", "prove")},
-            },
-        }
-        for module, values in replacements.items():
-            for name, value in values.items():
-                monkeypatch.setattr(module, name, value)
-
-    def members(self):
-        return [self.node] if self.is_partitioned else [each for each in self.nodes.values() if each.up_at <= self.now]
-
-    def view(self, settings, shown):
-        """A partition is no obstacle here, so that only the votes protect the nodes."""
-        is_short = len(self.members()) < len(self.nodes) and not self.is_partitioned
-        name, obstacle = self.node.name, self.obstacle or ("a node is lost" if is_short else "")
-        active = {*self.holders.values()}
-        return turns.View(self.now, name, [*self.nodes], shown, active, name in self.holders, obstacle, "", 600)
-
-    def drain(self, name):
-        names = [*self.nodes]
-        for service, holder in self.holders.items():
-            if holder == name:
-                self.move(service, names[(names.index(name) + 1) % len(names)])
-
-    def move(self, service, to):
-        if self.holders[service] != to:
-            self.holders[service] = to
-            self.events.append(f"traffic to {to}")
-
-    def install(self):
-        assert all(each.up_at <= self.now for each in self.nodes.values()), "two nodes would be down"
-        self.node.has_updates = False
-        self.events.append(f"patch {self.node.name}")
-
-    def restart(self, updates):
-        self.node.up_at, self.node.shown = float("inf") if self.node.fault == "boot" else self.now + BOOT_SECONDS, None
-        raise Reboot
-
-    def prove(self, name, is_home):
-        if self.node.fault == "forwarding":
-            raise steps.StepError("did not forward traffic")
-        self.move(name if is_home else next(iter(self.holders)), name)
-
-    def run(self, seconds=4000):
-        """Return the results that the running nodes report."""
-        for _round in range(seconds // 5):
-            self.now += 5
-            self.node = self.random.choice([*self.nodes.values()])
-            if self.node.up_at <= self.now:
-                try:
-                    loop._round(SETTINGS)
-                except Reboot:
-                    continue
-        return {each.progress.last_result for each in self.nodes.values() if each.up_at <= self.now}
-
-    def patched(self):
-        return [each.removeprefix("patch ") for each in self.events if each.startswith("patch ")]
+from _evernat_core.maintenance_window import WEEK
+from evernat.state.patching import FAILED, SKIPPED, SUCCEEDED
+from tests.support.node.patch_runs import Cluster, Node
 
 
 @pytest.fixture(params=range(3))
@@ -172,3 +69,52 @@ def test_a_replacement_catches_up_without_a_switchover_unless_the_run_has_failed
     cluster.events.clear()
     cluster.nodes["b"] = Node("b", "i-new", progress=cluster.nodes["b"].progress)  # its image has the file
     assert (cluster.run(), cluster.events) == (results, events)
+
+
+def test_a_fixed_package_repairs_the_standby_although_it_is_not_ready(build):
+    cluster = build()
+    cluster.nodes["b"].fault = "forwarding"
+    assert (cluster.run(), cluster.proofs) == ({FAILED}, ["b"])
+    assert (cluster.next_window(), cluster.proofs, cluster.patched()) == ({FAILED}, ["b"], ["b"])
+    assert "has no update that could help" in cluster.nodes["a"].progress.last_reason
+    cluster.nodes["b"].fault, cluster.nodes["b"].has_updates = "", True
+    assert (cluster.next_window(), cluster.patched()) == ({SUCCEEDED}, ["b", "b", "a"])
+
+
+def test_a_requested_run_tests_a_standby_that_the_user_has_repaired(build):
+    cluster = build()
+    cluster.nodes["b"].fault = "forwarding"
+    cluster.run()
+    cluster.nodes["b"].fault, cluster.is_requested = "", True
+    assert (cluster.run(), cluster.patched()) == ({SUCCEEDED}, ["b", "a"])
+
+
+def test_a_path_failure_that_no_update_has_caused_is_an_obstacle(build):
+    cluster = build()
+    cluster.nodes["b"].has_path_failure = True
+    assert (cluster.run(), cluster.events) == ({SKIPPED}, [])
+
+
+def test_a_reboot_into_the_old_kernel_spares_the_other_node(build):
+    cluster = build()
+    cluster.nodes["b"].fault = "kernel"
+    assert (cluster.run(), cluster.events) == ({FAILED}, ["patch b"])
+
+
+def test_an_incomplete_run_does_not_clear_the_suspicion_of_a_failed_one(build):
+    cluster = build()
+    cluster.nodes["b"].fault = "boot"
+    cluster.run()
+    assert cluster.next_window() == {SKIPPED}
+    cluster.nodes["b"] = Node("b", "i-new")
+    cluster.run()
+    assert cluster.patched() == ["b"]
+    assert cluster.next_window() == {SUCCEEDED}
+    assert not any(each.progress.suspects_updates for each in cluster.nodes.values())
+
+
+def test_no_failback_interrupts_a_run(build):
+    cluster = build()
+    cluster.fails_back = True  # as with the shortest cluster_home_after
+    assert cluster.run() == {SUCCEEDED}
+    assert cluster.events == ["patch b", "traffic to b", "patch a", "traffic to a"]

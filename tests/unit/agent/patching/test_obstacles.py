@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import pytest
 
+from evernat.pacemaker.names import PATH_FAILED
 from evernat.patching import obstacles
 from evernat.state import terraform
 from tests.support.node.recorded import changed
@@ -33,3 +34,12 @@ def test_an_obstacle(state):
 
 def test_a_playbook_is_an_obstacle():
     assert obstacles.of_cluster([changed()], True) == "a deployment is in progress"
+
+
+def test_only_the_standby_that_goes_next_may_have_faults():
+    seen = changed()
+    seen.cluster.hosts["nat-b"].attributes[PATH_FAILED] = "1"
+    assert "failed on nat-b" in obstacles.of_cluster([seen], False)
+    assert obstacles.of_cluster([seen], False, to_repair="nat-b") == ""
+    assert obstacles.of_cluster([changed(faults=["ip_forward is 0"])], False, to_repair="nat-b")
+    assert obstacles.of_cluster([changed(b={"standby": True})], False, to_repair="nat-b")

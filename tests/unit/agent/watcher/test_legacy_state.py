@@ -9,11 +9,12 @@ from pathlib import Path
 import pytest
 
 from _evernat_core import drift
+from _evernat_core.problems import KINDS
 from evernat.health import catalog, fixes, troubles
 from evernat.watcher import decision, heartbeat
 from tests.support.node.recorded import seen_in_zones
 
-DEPLOY, MANUAL = catalog.KINDS["cut-off"][1], fixes.NOT_MANAGED["site"]
+DEPLOY, MANUAL = KINDS["cut-off"].fix, fixes.NOT_MANAGED["site"]
 LEASE = "the other host has told EC2 that it serves"
 # Every reason for a barred node that a release has written.
 RELEASED_REASONS = {

@@ -17,6 +17,7 @@ import pytest
 from evernat.aws import session
 from evernat.cli.measure import command, eni
 from evernat.health import snapshot, troubles
+from evernat.health.catalog import Trouble
 from evernat.kernel import netconfig
 from tests.support.node.fixtures import but
 from tests.support.node.recorded import seen
@@ -144,7 +145,7 @@ def test_under_nohup_it_goes_on_after_a_hangup(here: Host, monkeypatch: pytest.M
 
 
 def test_nothing_is_done_to_a_pair_with_troubles_or_to_anothers_interface(here: Host, capsys: Any) -> None:
-    here.troubles = [SimpleNamespace(kind="host-lost", text="nat-b is lost")]
+    here.troubles = [Trouble("host-lost", "nat-b", "nat-b is lost")]
     assert command.main(["--interrupt"]) == 1
     here.troubles = []
     here.model.set(0.0, attachment=here.model.interface.attachment._replace(instance_id="i-b"))

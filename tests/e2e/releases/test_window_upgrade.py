@@ -1,0 +1,46 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test the upgrade of a cluster that has a maintenance window."""
+
+from __future__ import annotations
+
+import time
+
+from lab.lab import QUICK_DELAYS, Lab, LabSettings
+from lab.pair import Pair
+from lab.services import Services
+from tests.support.e2e import unattended
+from tests.support.e2e.names import lab_name
+from tests.support.e2e.released_cluster import build
+
+RELEASE = "660631d7"
+
+
+def patch_now(pair):
+    instance, began = pair.lab.pair()[0], time.time()
+    pair.run(instance, "evernat", "patch", "--now")
+    return unattended.wait_for_run(pair, instance, after=began - 1)
+
+
+def test_the_upgrade_loses_no_packet_and_keeps_the_last_result(tmp_path):
+    with Lab(LabSettings(name=lab_name("releasewindow"), delays=QUICK_DELAYS)) as lab:
+        lab.aws.settings.unseen = ("instance-profile",)
+        pair = Pair(lab)
+        pair.set_variables({"provision_failover": "elastic_ip", "cluster_maintenance_window": unattended.window(86400)})
+        build(RELEASE, pair, tmp_path)
+        services = Services(pair)
+        services.wait_settled()
+        before = patch_now(pair)
+        assert before["result"] == "succeeded"
+
+        seen = services.play(lambda: pair.playbook("site"))
+        assert all(each.is_unharmed() and each.connects_failed == 0 for each in seen.values()), seen
+        for instance in lab.pair():
+            status = unattended.status(pair, instance)
+            assert (status["patching"]["last_run"], status["troubles"]) == (before, [])
+
+        unattended.offer(pair, "nftables", "a", "")
+        unattended.run_daily_job(pair)
+        assert not any(unattended.has_update(pair, each, "a", "nftables") for each in lab.pair())
+        assert patch_now(pair)["result"] == "succeeded"
+        assert all(unattended.has_update(pair, each, "a", "nftables") for each in lab.pair())
