@@ -128,7 +128,7 @@ def prove(name: str, is_home: bool) -> None:
             path_failure.clear(service_id)
 
 
-def _record_failure(service_ids: list[str | None], reason: str) -> None:
+def _record_failure(service_ids: list[str], reason: str) -> None:
     """Mark this node as not ready for any egress IP: an update does not break only the one that was tested."""
     for service_id in service_ids:
         path_failure.record(service_id, f"{NOT_FORWARDED}: {reason.removeprefix(f'{NOT_FORWARDED}: ')}")
