@@ -86,7 +86,7 @@ class Services:
         return all(
             answer.get("served")
             and len(answer["hosts"]) == len(hosts)
-            and all(host["ready"] for host in answer["hosts"])
+            and all(map(takes_over, answer["hosts"]))
             and not _lacks_pacemaker(answer)
             for answer in answers
         )
@@ -144,6 +144,11 @@ class Services:
                 name: traffics[name].stop(minimum_gap=0.0) for name in reversed(names)
             }  # the first has the servers
         return {name: _seen(record, began, resumed) for name, record in records.items()}
+
+
+def takes_over(host: Mapping[str, Any]) -> bool:
+    """Return whether a failover would go to a host of `evernat status --json`. Earlier releases have only `ready`."""
+    return bool(host.get("takes_over", host["ready"]))
 
 
 def _lacks_pacemaker(answer: Mapping[str, Any]) -> bool:

@@ -10,10 +10,13 @@ import os
 import shutil
 import subprocess
 import tarfile
+from types import SimpleNamespace
 
 import pytest
-from rollout.packages import unpack_mirror
+from rollout.commands import CommandError
+from rollout.packages import Packages, unpack_mirror
 
+from tests.support.apt_root import AptRoot, Mirror
 from tests.support.terraform.signed_repository import INDEX, sign
 
 pytestmark = pytest.mark.skipif(not shutil.which("gpg-agent"), reason="needs Debian's packages gpg and gpg-agent")
@@ -64,3 +67,25 @@ def test_a_planted_package_is_refused(tmp_path, signed, forged):
     index = index_of(GENUINE if forged == "package" else PLANTED)
     in_release = sign("trixie", index)[0] if forged == "signature" else signed[0]
     assert download(tmp_path, signed[1], in_release, index, PLANTED) is None
+
+
+@pytest.mark.parametrize(("dead", "is_enough"), [("backports", True), ("main", False), ("security", False)])
+def test_a_new_instance_needs_only_debians_main_and_security_sources(tmp_path, monkeypatch, dead, is_enough):
+    mirror = Mirror(tmp_path / "mirror")
+    mirror.offer("security")
+    mirror.offer("backports", release="")
+    mirror.offer("main", mirror.build("ansible-core", 1), mirror.build("pacemaker", 1), release="")
+    shutil.rmtree(mirror.folder / dead)
+    node = AptRoot(tmp_path, mirror)
+    for name in ("main", "security", "backports"):
+        node.add_source(name)
+    for name, value in node.environment.items():
+        monkeypatch.setenv(name, value)
+    packages = Packages(SimpleNamespace(get=lambda key: None), tmp_path, "ami-1")  # the bucket has no mirror
+    monkeypatch.setattr(packages, "end_fallback", lambda: None)  # it would unset this test's APT_CONFIG
+    if is_enough:
+        packages.install_ansible()
+        assert node.state("ansible-core") == "1 installed"
+    else:
+        with pytest.raises(CommandError, match=dead):
+            packages.install_ansible()

@@ -115,7 +115,7 @@ def unpack_mirror(archive: bytes, folder: Path, root: Path, suites: list[str]) -
 def _has_essential_sources() -> bool:
     """Return whether apt has Debian's security updates and the cluster's packages, after a partly failed update."""
     try:
-        output_of(*APT, "--simulate", "install", "--no-install-recommends", "ansible-core", "pacemaker")
+        run(*APT, "--simulate", "install", "--no-install-recommends", "ansible-core", "pacemaker")
         return apt_sources.has_security(apt_sources.release_files(Apt(print)))
     except (CommandError, PackageError):
         return False

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import time
 
+from lab.hosts.image import MIRROR
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import Pair
 from lab.services import Services
@@ -39,8 +40,11 @@ def test_the_upgrade_loses_no_packet_and_keeps_the_last_result(tmp_path):
             status = unattended.status(pair, instance)
             assert (status["patching"]["last_run"], status["troubles"]) == (before, [])
 
+        # A retired source stops neither a deployment that installs a package, nor a patch run.
+        for instance in lab.pair():
+            pair.run(instance, "sh", "-c", f"rm -r /{MIRROR}/backports && touch --date=@0 /var/lib/apt/lists")
+        assert "despite an error" in pair.playbook("site", "-e", '{"monitoring_exporters": ["node"]}').output
         unattended.offer(pair, "nftables", "a", "")
-        unattended.run_daily_job(pair)
-        assert not any(unattended.has_update(pair, each, "a", "nftables") for each in lab.pair())
         assert patch_now(pair)["result"] == "succeeded"
         assert all(unattended.has_update(pair, each, "a", "nftables") for each in lab.pair())
+        assert [each["kind"] for each in unattended.status(pair, instance)["troubles"]] == ["apt-source"]

@@ -19,7 +19,7 @@ from lab.aws.calls import Call
 from lab.aws.snapshot import InterfaceRecord
 from lab.cluster import crm_mon, parse, wait_for
 from lab.hosts.errors import HostError, HostTimeout
-from lab.services import Services
+from lab.services import Services, takes_over
 from lab.vpc.latency import SO_RCVBUFFORCE
 from plugins.module_utils._traffic.protocol import ECHO_PORT
 from plugins.module_utils._traffic.record import Record
@@ -130,7 +130,7 @@ class ServicesObserver(Observer):
         state = parse(report)
         return {
             "online": sorted(state.online), "watchers": state.watchers / len(self.scene.services),
-            "failures": list(state.failures), "whole": all(host["ready"] for host in said["hosts"]),
+            "failures": list(state.failures), "whole": all(map(takes_over, said["hosts"])),
             "served": {service.name: active_on(report, service.name) for service in self.scene.services},
             "troubles": [trouble["text"] for trouble in said["troubles"]],
         }  # fmt: skip
@@ -145,7 +145,7 @@ class ServicesObserver(Observer):
         def is_ready() -> bool:
             told.clear()
             told.update(Services(self.scene.pair).said(instance))
-            return bool(told) and all(host["ready"] for host in told["hosts"])
+            return bool(told) and all(map(takes_over, told["hosts"]))
 
         with contextlib.suppress(HostTimeout):  # the checker reports it
             wait_for(f"{instance} is ready", is_ready, REHEARSED_SECONDS, lambda: str(told.get("troubles")))
