@@ -172,15 +172,19 @@ def metrics(root: Path) -> set[tuple[str | None, str]]:
 
 
 def troubles(root: Path) -> set[tuple[str | None, str]]:
-    """Kind and level, by the table of the kinds."""
-    return {
-        (text(root, key), value.elts[0].id)
+    """Return each kind of problem and its level. A row of the table is a tuple or a call that begins with the level."""
+    rows = (
+        (key, value.elts if isinstance(value, ast.Tuple) else value.args)
         for node in nodes(root)
         if isinstance(node, ast.Dict)
         for key, value in zip(node.keys, node.values)
-        if isinstance(value, ast.Tuple) and isinstance(value.elts[0], ast.Name)
-        and value.elts[0].id in ("WARNING", "CRITICAL")
-    }  # fmt: skip
+        if isinstance(value, (ast.Tuple, ast.Call))
+    )
+    return {
+        (text(root, key), row[0].id)
+        for key, row in rows
+        if row and isinstance(row[0], ast.Name) and row[0].id in ("WARNING", "CRITICAL")
+    }
 
 
 def keys_of(root: Path, kinds: tuple[type[ast.AST], ...], *functions: str) -> set[str | None]:

@@ -41,7 +41,7 @@ def find(snapshot: Snapshot) -> Iterator[Trouble]:
         yield Trouble("apt-source", snapshot.name, message.rstrip("."))
     since = progress.succeeded_at or snapshot.patch_settings.since
     if since and snapshot.at - since > UNPATCHED_SECONDS:
-        message = f"no patch run has succeeded since {_utc(since)}"
+        message = f"no successful patch run is recorded since {_utc(since)}"
         yield Trouble("unpatched", "", message, harm="security updates may be missing")
 
 

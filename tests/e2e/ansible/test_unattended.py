@@ -124,9 +124,10 @@ def test_a_fixed_package_heals_the_cluster_in_the_next_window(pair):
         clients.add("client")
         unattended.open_next_window(pair)
         run = unattended.wait_for_run(pair, holder, after=began - 1)
-        assert (run["result"], moves) == ("succeeded", [standby, holder]), run
+        assert run["result"] == "succeeded", run
         unattended.wait_for_alarms(pair.lab, "OK", "", unattended.ALARM_SECONDS)
         assert_unharmed(clients)
+    assert moves == [standby, holder]
     for instance in (holder, standby):
         assert unattended.has_update(pair, instance, "fixed", "nftables")
         assert unattended.status(pair, instance)["troubles"] == []
