@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
+from ansible_collections.evernat.aws.plugins.module_utils._aws import client
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 from botocore.awsrequest import AWSResponse
 from werkzeug.test import create_environ, run_wsgi_app
@@ -25,6 +26,7 @@ from tests.support.snapshots.calls import READS, Account, remembered
 GATEWAY_SECONDS = 60.0  # to create or delete a NAT gateway
 STALE_SECONDS = 5.0
 MAX_SECONDS = 3600.0  # of one action
+ALL_SEEDS_SECONDS = 1e9  # the virtual clock runs on from seed to seed, and passes a day after about 170
 EXPIRED, STALE, REFUSED, FAILS, HANGS, DELETED = FAULTS = (
     "the credentials expire", "reads are stale", "gateways are refused", "gateways fail", "gateways hang",
     "a gateway is deleted",
@@ -52,6 +54,7 @@ class FaultyAccount(Account):
 
     def __init__(self, aws: Aws, patch: pytest.MonkeyPatch) -> None:
         super().__init__(aws, patch)
+        self._apis = client.services(self, ALL_SEEDS_SECONDS)
         self.fault = Fault()
         self.writes = 0
         self.delete_some_gateway: Callable[[], bool] = lambda: False
