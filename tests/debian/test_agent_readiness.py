@@ -124,5 +124,5 @@ def test_which_nodes_could_take_over(host: tuple[Path, dict[str, str]], tmp_path
     assert old in cib
     told = status(*host, cib.replace(old, new, 1), tmp_path / "cib.xml")
     assert told["holder"] == "nat-a", told
-    assert {each["name"]: each["ready"] for each in told["hosts"]} == {"nat-a": True, "nat-b": ready}
+    assert {each["name"]: each["takes_over"] for each in told["hosts"]} == {"nat-a": True, "nat-b": ready}
     assert ready or kind in {trouble["kind"] for trouble in told["troubles"]}, told["troubles"]

@@ -20,7 +20,8 @@ def test_a_package_alone_is_a_change() -> None:
 
 def test_no_file_is_written_if_apt_fails() -> None:
     failed = {"failed": True, "msg": "no such package"}
-    assert action(ActionModule, [{"missing": ["corosync"]}, failed], packages=["corosync"]).run() == failed
+    responses = [{"missing": ["corosync"]}, failed, {"failed": True, "msg": "nor without an update"}]
+    assert action(ActionModule, responses, packages=["corosync"]).run() == failed
 
 
 def test_apt_is_not_asked_for_what_is_there() -> None:

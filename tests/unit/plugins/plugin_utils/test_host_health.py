@@ -231,10 +231,11 @@ def test_the_url_is_asked_from_the_pairs_address(code: int, told: dict[str, Any]
 
 
 def test_it_runs_with_what_a_host_has() -> None:
-    """Python's standard library alone."""
+    """Python's standard library, and the package that the nodes' own program shares."""
     lines = Path(host_verify.__file__).read_text(encoding="utf-8").splitlines()
-    named = {line.split()[1].partition(".")[0] for line in lines if line.startswith(("import ", "from "))}
-    assert named - {"__future__"} <= set(sys.stdlib_module_names)
+    named = {line.split()[1] for line in lines if line.startswith(("import ", "from "))}
+    others = {name for name in named if name.partition(".")[0] not in sys.stdlib_module_names}
+    assert others == {"ansible_collections.evernat.aws.plugins.module_utils._evernat_core"}
 
 
 HOSTS = [{"cluster_name": "nat", "cluster_egress_ip": "198.51.100.7", "ansible_host": f"203.0.113.{n}"} for n in (8, 9)]

@@ -324,7 +324,7 @@ def test_a_standby_with_a_path_failure_is_reported_and_stays_a_last_resort() -> 
     assert (trouble.kind, trouble.host, trouble.level) == ("path-failed", "nat-b", "warning")
     assert "failback is suspended" in trouble.text
     assert "switch over to nat-b" in trouble.remedy
-    assert troubles.is_ready(found, "nat-b")
+    assert (troubles.would_take_over(found, "nat-b"), troubles.is_ready(found, "nat-b")) == (True, False)
 
 
 def test_the_standby_reports_it_from_the_monitor_message(
