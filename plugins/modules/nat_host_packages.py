@@ -81,22 +81,29 @@ def refresh(module: AnsibleModule, apt: Apt) -> None:
         module.warn(f"This node {sources.shortfall}.")
 
 
-def run_step(module: AnsibleModule, apt: Apt) -> bool:
-    """Return whether packages have changed, or would. Raises PackageError."""
+def install(module: AnsibleModule, apt: Apt) -> tuple[bool, upgrades.Work]:
+    """Return whether packages have changed or would, and the work that remains."""
+    before = upgrades.find(apt)
+    has_work = bool(before.packages or before.unfinished)
+    if not has_work or module.check_mode:
+        return has_work, before
+    shortfall = upgrades.install(apt)
+    after = upgrades.find(apt)
+    if after.packages:
+        raise PackageError(shortfall or "still has pending updates")
+    return True, after
+
+
+def run_step(module: AnsibleModule, apt: Apt) -> tuple[bool, upgrades.Work]:
+    """Return the same as `install`. Raises PackageError."""
     step = module.params["step"]
     if step in ("refresh", "install") and not module.check_mode:
         refresh(module, apt)
+    if step == "install":
+        return install(module, apt)
     if step == "download" and not module.check_mode and (missing := upgrades.download(apt)):
         raise PackageError(missing)
-    if step != "install":
-        return False
-    before = upgrades.find(apt)
-    has_work = bool(before.packages or before.unfinished)
-    if has_work and not module.check_mode:
-        shortfall = upgrades.install(apt)
-        if upgrades.find(apt).packages:
-            raise PackageError(shortfall or "still has pending updates")
-    return has_work
+    return False, upgrades.find(apt)
 
 
 def main() -> None:
@@ -104,8 +111,7 @@ def main() -> None:
     log: list[str] = []
     apt = Apt(log.append)
     try:
-        is_changed = run_step(module, apt)
-        work = upgrades.find(apt)
+        is_changed, work = run_step(module, apt)
     except PackageError as error:
         message = f"This node {str(error).rstrip('.')}. Fix the cause, and run the playbook again."
         module.fail_json(msg=message, log="".join(log))

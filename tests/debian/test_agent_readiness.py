@@ -85,6 +85,11 @@ def cases() -> dict[str, tuple[tuple[str, str], bool, str]]:
 def status(library: Path, environment: dict[str, str], cib: str, file: Path) -> dict[str, Any]:
     version = subprocess.run(["crm_mon", "--version"], env=environment, capture_output=True, text=True, timeout=20)
     file.write_text(as_old(cib) if version.stdout.startswith("Pacemaker 2") else cib)
+    # The test's machine lacks a watcher and the NAT rules. As nat-a, it does not keep nat-b from being ready.
+    node_name = file.with_name("crm_node")
+    node_name.write_text("#!/bin/sh\necho nat-a\n")
+    node_name.chmod(0o755)
+    environment = {**environment, "PATH": f"{file.parent}:{environment['PATH']}"}
     asked = [sys.executable, "-I", "-S", "-B", str(library), "status", "--json"]
     told = subprocess.run(
         asked, env={**environment, "CIB_file": str(file)}, capture_output=True, text=True, timeout=60, check=False
@@ -124,5 +129,6 @@ def test_which_nodes_could_take_over(host: tuple[Path, dict[str, str]], tmp_path
     assert old in cib
     told = status(*host, cib.replace(old, new, 1), tmp_path / "cib.xml")
     assert told["holder"] == "nat-a", told
-    assert {each["name"]: each["takes_over"] for each in told["hosts"]} == {"nat-a": True, "nat-b": ready}
+    for field in ("ready", "takes_over"):
+        assert {each["name"]: each[field] for each in told["hosts"]} == {"nat-a": True, "nat-b": ready}, field
     assert ready or kind in {trouble["kind"] for trouble in told["troubles"]}, told["troubles"]

@@ -214,12 +214,11 @@ def find_blockers(move: Move, is_drain: bool = False) -> list[str]:
         operations.append(problems.ENI_MOVE)
     if not takes_over:  # any problem of an unhealthy node may be the reason
         operations += problems.NEED_HEALTH
-    found = [
-        f"{trouble.text}. Fix: {trouble.remedy}"
-        for trouble in troubles.find(seen)
-        if trouble.concerns(new) or (trouble.kind, trouble.host) == ("by-hand", move.old)  # that would revert it
-        if any(map(trouble.blocks, operations))
-    ]
+    found = []
+    for trouble in troubles.find(seen):
+        would_revert = trouble.kind == "by-hand" and trouble.host == move.old  # a constraint that prefers that node
+        if (trouble.concerns(new) or would_revert) and any(map(trouble.blocks, operations)):
+            found.append(f"{trouble.text}. Fix: {trouble.remedy}")
     if seen.cluster and not seen.cluster.accepts_move_requests:
         found.append(f"Pacemaker's rules are from an earlier release. Fix: {fixes.RECONFIGURE[seen.tool]}")
     if found or takes_over:

@@ -16,9 +16,10 @@ from __future__ import annotations
 
 import os
 import re
-import subprocess
 import sys
 
+from _evernat_core import upgrades
+from _evernat_core.apt import PackageError
 from evernat.health import needs_restart, snapshot
 
 TYPE_CHECKING = False
@@ -31,8 +32,6 @@ if TYPE_CHECKING:
 CLUSTER_PACKAGE_PATTERNS = ("^corosync$", "^pacemaker", "^conntrackd$")  # their maintainer scripts restart the daemons
 APT_CONFIG_FILE = "/run/evernat-apt.conf"  # apt reads it first (APT_CONFIG)
 PENDING_UPGRADES_FILE = snapshot.PENDING_UPGRADES_FILE  # file that lists the pending upgrades
-LIST_SECONDS = 60.0  # timeout for the command below
-LIST_UPGRADES_COMMAND = ["apt-get", "--simulate", "--quiet", "dist-upgrade"]
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -41,13 +40,14 @@ def main(arguments: Sequence[str]) -> int:
             _write(APT_CONFIG_FILE, settings(all(map(may_restart, snapshot.take(True)))))
         elif arguments == ["tell"]:
             _write(needs_restart.OUTDATED_PIDS_FILE, needs_restart.format_outdated_pids())
-            _write(PENDING_UPGRADES_FILE, "".join(f"{name}\n" for name in waiting(_simulated())))
+            deferred = cluster_packages(upgrades.simulate_upgrade().packages)
+            _write(PENDING_UPGRADES_FILE, "".join(f"{name}\n" for name in deferred))
         elif arguments == ["boot"]:
             print("".join(f"{reason}\n" for reason in needs_restart.reasons(needs_restart.processes())), end="")
         else:
             sys.stderr.write("usage: evernat updates hold|tell|boot\n")
             return 2
-    except (OSError, subprocess.SubprocessError) as error:
+    except (OSError, PackageError) as error:
         sys.stderr.write(f"evernat updates: {error}\n")
         return 1
     return 0
@@ -66,24 +66,8 @@ def settings(restart: bool) -> str:
     return f"Unattended-Upgrade::Package-Blacklist {{ {held} }};\n"
 
 
-def waiting(simulated: str) -> list[str]:
-    """Return the cluster packages with a pending upgrade, given the output of `apt-get --simulate`."""
-    names = re.findall(r"^Inst (\S+)", simulated, re.MULTILINE)
+def cluster_packages(names: Sequence[str]) -> list[str]:
     return sorted(name for name in names if any(re.match(pattern, name) for pattern in CLUSTER_PACKAGE_PATTERNS))
-
-
-def _simulated() -> str:
-    done = subprocess.run(
-        LIST_UPGRADES_COMMAND,
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE,
-        encoding="utf-8",
-        errors="replace",
-        env={**os.environ, "LC_ALL": "C"},
-        timeout=LIST_SECONDS,
-        check=True,
-    )
-    return done.stdout
 
 
 def _write(path: str, text: str) -> None:

@@ -211,7 +211,9 @@ def take(is_root: bool, pings_members: bool = False) -> list[Snapshot]:
     undelivered = diagnosis.find(has_alert_agent) if is_root else []
     egress = condition.read() if is_root else None
     nat64 = translator_state.read(next((seen.nat64_faults for seen in snapshots if seen.nat64_faults), []))
+    end_of_support = support.read()
     for snapshot in snapshots:
+        snapshot.end_of_support = end_of_support
         snapshot.undelivered, snapshot.egress, snapshot.nat64 = undelivered, egress, nat64
         snapshot.tool, snapshot.terraform, snapshot.sync_ports = tool, state, ports or snapshot.sync_ports
         snapshot.missing_daemons, snapshot.machines, snapshot.outdated, snapshot.restarts = (
@@ -277,7 +279,6 @@ def _take(service: Service, results: Mapping[str, tuple[int, str]], is_root: boo
     snapshot = Snapshot(service, is_root)
     snapshot.uptime = uptime.seconds()
     snapshot.patch_settings, snapshot.patch_progress = patching.read_settings(), patching.read()
-    snapshot.end_of_support = support.read()
     snapshot.alarm_metrics, snapshot.lacks_ssm_agent = alarms.read(), session_manager.is_overdue(snapshot.uptime)
     parameters = _read_cluster(snapshot, results)
     if snapshot.cluster:

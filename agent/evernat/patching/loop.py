@@ -8,7 +8,7 @@ import contextlib
 import os
 import time
 
-from _evernat_core.apt import Postponed
+from _evernat_core.apt import PackageError, Postponed
 from evernat.health import snapshot
 from evernat.patching import board, obstacles, runs, steps, turns
 from evernat.state import change_marker, identity, patching, path_failure
@@ -44,7 +44,7 @@ def _round(settings: Settings) -> bool:
     _record(own)
     try:
         _record(_act(action, own, view, settings))
-    except steps.StepError as error:
+    except (PackageError, steps.StepError) as error:
         own = patching.read()  # the action may have made progress
         reason = f"{view.name} {error}"
         if action == turns.CHECK or isinstance(error, Postponed):
@@ -85,9 +85,9 @@ def _view(settings: Settings, own: Progress, shown: dict[str, Progress]) -> turn
 
 
 def _act(action: str, own: Progress, view: turns.View, settings: Settings) -> Progress:
-    """Carry out an action, and return the progress after it. Raises StepError."""
+    """Carry out an action, and return the progress after it. Raises PackageError or StepError."""
     if action == turns.CHECK:
-        return turns.after_check(own, steps.check(settings.boot, turns.is_patient(own, view.now)))
+        return turns.after_check(own, steps.check(settings.boot, turns.may_postpone(own, view.now)))
     if action == turns.INSTALL:
         return _install(own, view.name, settings.boot)
     if action == turns.VERIFY:

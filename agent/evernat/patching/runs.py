@@ -32,8 +32,9 @@ def learn_result(own: Progress, peers: Mapping[str, Progress]) -> Progress:
 
     nodes = [own, *peers.values()]
     newest = max(nodes, key=rank)
-    # A success does not count if another node has ended the same run with a worse result.
-    successes = (each.succeeded_at if rank(each)[0] < newest.last_run else each.last_success for each in nodes)
+    # Progress.succeeded_at adds the newest run if its worst result is a success, so only earlier ones are merged.
+    successes = [each.last_success for each in nodes]
+    successes += [each.succeeded_at for each in nodes if each.last_run < newest.last_run]
     own = own._replace(
         last_run=newest.last_run,
         last_result=newest.last_result,

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Carry out the steps of a patch run on this node.
 
-A step raises Postponed if it may be tried again, and StepError if the run must end. Both messages continue a sentence
-that begins with the node's name.
+A step raises Postponed if it may be tried again. Any other PackageError, or a StepError, ends the run. Each message
+continues a sentence that begins with the node's name.
 """
 
 from __future__ import annotations
@@ -13,14 +13,12 @@ import time
 from typing import Any, NamedTuple
 
 from _evernat_core import apt_sources, upgrades
-from _evernat_core.apt import Apt, PackageError, Postponed, error_of
+from _evernat_core.apt import Apt, Postponed
 from evernat.health import needs_restart, snapshot
 from evernat.patching import obstacles
 from evernat.patching.turns import Findings
 from evernat.state import path_failure
 from evernat.util import process
-
-StepError = PackageError
 
 COMMAND = "/usr/local/bin/evernat"
 COMMAND_SECONDS = 600.0
@@ -29,6 +27,10 @@ SHUTDOWN_SECONDS = 300.0  # until a reboot must have ended this process
 PROOF_SECONDS, TRACE_INTERVAL = 60.0, 10.0  # how long a patched node must carry traffic, and how often that is tested
 ATTEMPTS, RETRY_SECONDS = 3, 2.0  # of a test, or of the switchover away from a node that has failed it
 NOT_FORWARDED = "did not forward traffic after its updates"
+
+
+class StepError(Exception):
+    """A switchover, a restart or the test of forwarding has failed."""
 
 
 class Restarts(NamedTuple):
@@ -42,18 +44,18 @@ def _apt() -> Apt:
     return Apt(lambda output: print(output, end="", flush=True))
 
 
-def check(boot: str, is_patient: bool) -> Findings:
+def check(boot: str, may_postpone: bool) -> Findings:
     """Find and download the updates. `boot` is the value of cluster_boot.
 
-    is_patient: wait for the security source and for missing downloads, instead of continuing without them.
+    may_postpone: wait for the security source and for missing downloads, instead of continuing without them.
     """
     apt = _apt()
     sources = apt_sources.refresh(apt)
-    if sources.is_security_down and is_patient:
+    if sources.is_security_down and may_postpone:
         raise Postponed(sources.shortfall)
     work = upgrades.find(apt)
     missing = upgrades.download(apt) if work.packages else ""
-    if missing and is_patient:
+    if missing and may_postpone:
         raise Postponed(missing)
     return Findings(
         has_updates=bool(work.packages or work.unfinished or any(_restarts(work, boot))),
@@ -111,7 +113,7 @@ def verify(boot: str) -> None:
 
 
 def prove(name: str, is_home: bool) -> None:
-    """Take the traffic, and test it for a while. After a failure, the traffic is on another node again."""
+    """Take the traffic, and test it for a while. After a failure, hand the traffic back to another node."""
     service_ids = [seen.settings.service_id for seen in snapshot.take(is_root=True) if seen.settings]
     try:
         _move("did not take over after its updates", name, *(["--service", name] if is_home else []))
@@ -120,9 +122,10 @@ def prove(name: str, is_home: bool) -> None:
             _record_failure(service_ids, reason)
         raise
     if problem := _watch_forwarding():
-        _hand_back(name)
+        has_handed_back = _hand_back(name)
         _record_failure(service_ids, problem)
-        raise StepError(f"{NOT_FORWARDED}: {problem}")
+        outcome = "" if has_handed_back else ". It is still active, because no other node took the traffic back"
+        raise StepError(f"{NOT_FORWARDED}: {problem}{outcome}")
     for service_id in service_ids:
         if path_failure.read(service_id).startswith(NOT_FORWARDED):
             path_failure.clear(service_id)
@@ -130,15 +133,18 @@ def prove(name: str, is_home: bool) -> None:
 
 def _record_failure(service_ids: list[str], reason: str) -> None:
     """Mark this node as not ready for any egress IP: an update does not break only the one that was tested."""
+    if not reason.startswith(NOT_FORWARDED):
+        reason = f"{NOT_FORWARDED}: {reason}"
     for service_id in service_ids:
-        path_failure.record(service_id, f"{NOT_FORWARDED}: {reason.removeprefix(f'{NOT_FORWARDED}: ')}")
+        path_failure.record(service_id, reason)
 
 
-def _hand_back(name: str) -> None:
+def _hand_back(name: str) -> bool:
     for _attempt in range(ATTEMPTS):
         if process.run([COMMAND, "move", "--from", name], COMMAND_SECONDS).returncode == 0:
-            return
+            return True
         time.sleep(RETRY_SECONDS)
+    return False
 
 
 def _watch_forwarding() -> str:
@@ -158,7 +164,7 @@ def _forwarding_problem() -> str:
         done = process.run([COMMAND, "trace"], COMMAND_SECONDS)
         if done.returncode == 0:
             return ""
-    return error_of(done)
+    return process.failure_reason(done)
 
 
 def _move(failure: str, *options: str) -> None:
@@ -166,7 +172,7 @@ def _move(failure: str, *options: str) -> None:
     try:
         report: dict[str, Any] = json.loads(done.stdout)
     except ValueError:
-        report = {"text": error_of(done)}
+        report = {"text": process.failure_reason(done)}
     print(report["text"], flush=True)
     if done.returncode:
         raise StepError(f"{failure}: {report['text']}")
@@ -175,4 +181,4 @@ def _move(failure: str, *options: str) -> None:
 def _systemctl(failure: str, *arguments: str) -> None:
     done = process.run(["systemctl", *arguments], COMMAND_SECONDS)
     if done.returncode:
-        raise StepError(f"{failure}: {error_of(done)}")
+        raise StepError(f"{failure}: {process.failure_reason(done)}")

@@ -104,7 +104,7 @@ def postpone(own: Progress, reason: str) -> Progress:
     return _wait(own._replace(stage=CHECKING), reason)
 
 
-def is_patient(own: Progress, now: int) -> bool:
+def may_postpone(own: Progress, now: int) -> bool:
     """Return whether to wait for a mirror. The second half of the window is for the updates that are available."""
     return now < (own.run + own.until) / 2
 

@@ -55,7 +55,7 @@ class Apt:
         return [self.dpkg_directory / "lock-frontend", *(each / "lock" for each in directories)]
 
     def _path(self, setting: str) -> Path:
-        assignment = output_of(["apt-config", "shell", "value", setting], "could not read apt's configuration")
+        assignment = query(["apt-config", "shell", "value", setting], "could not read apt's configuration")
         return Path(shlex.split(assignment)[0].partition("=")[2])
 
     def run_exclusively(self, argv: Sequence[str], seconds: float) -> subprocess.CompletedProcess[str]:
@@ -119,7 +119,7 @@ def run(argv: Sequence[str], seconds: float = COMMAND_SECONDS) -> subprocess.Com
         return subprocess.CompletedProcess(argv, NOT_FINISHED, "", f"{argv[0]}: {error}")
 
 
-def output_of(argv: Sequence[str], failure: str) -> str:
+def query(argv: Sequence[str], failure: str) -> str:
     """Return the output of a query. Raise PackageError with `failure` and the reason."""
     done = run(argv)
     if done.returncode:

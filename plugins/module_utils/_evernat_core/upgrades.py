@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from fnmatch import fnmatchcase
 from typing import NamedTuple
 
-from .apt import APT_GET, COMMAND_SECONDS, Apt, PackageError, error_of, output_of, run
+from .apt import APT_GET, COMMAND_SECONDS, Apt, PackageError, error_of, query, run
 
 DOWNLOAD_SECONDS = 1800.0  # the next attempt continues a slow download
 INSTALL_SECONDS = 3600.0
@@ -64,7 +64,7 @@ def find(apt: Apt) -> Work:
     apt.wait_for_locks()  # a running installation has unfinished packages too
     unfinished = _unfinished(apt)
     try:
-        plan = _plan()
+        plan = simulate_upgrade()
     except PackageError:
         if not unfinished:
             raise
@@ -79,7 +79,7 @@ def download(apt: Apt) -> str:
     """Download the updates. Return why some are missing, or an empty string."""
     if _unfinished(apt):
         return ""  # apt may refuse any work until install() has run dpkg
-    return _download(apt, _plan())
+    return _download(apt, simulate_upgrade())
 
 
 def install(apt: Apt) -> str:
@@ -93,11 +93,11 @@ def install(apt: Apt) -> str:
         # If this fails again, a newer version may still repair the package.
         apt.run_exclusively(["dpkg", *KEEP_OWN_FILES, "--configure", "--pending"], INSTALL_SECONDS)
     for _attempt in range(INSTALL_ATTEMPTS):
-        plan = _plan()
+        plan = simulate_upgrade()
         missing = _download(apt, plan)
         error = _apply(apt, plan, skips_missing=bool(missing))
         check(apt, required, error)
-        pending = _plan().packages
+        pending = simulate_upgrade().packages
         if not pending:
             apt.run_exclusively([*APT_GET, "clean"], COMMAND_SECONDS)
             return plan.shortfall
@@ -119,7 +119,8 @@ def check(apt: Apt, required: Iterable[str] = (), cause: str = "") -> None:
         raise PackageError(f"has lost {_some(removed)} during the installation{because}")
 
 
-def _plan() -> Plan:
+def simulate_upgrade() -> Plan:
+    """Return the largest upgrade that removes no required package. Needs no lock. Raises PackageError."""
     simulated = _simulate(FULL_UPGRADE)
     spared = _required(_names("Remv", simulated))
     if spared:
@@ -128,7 +129,7 @@ def _plan() -> Plan:
 
 
 def _simulate(arguments: list[str]) -> str:
-    return output_of([*APT_GET, "--simulate", *arguments], "could not list its updates")
+    return query([*APT_GET, "--simulate", *arguments], "could not list its updates")
 
 
 def _names(actions: str, simulated: str) -> list[str]:
@@ -156,8 +157,8 @@ def _apply(apt: Apt, plan: Plan, skips_missing: bool) -> str:
 def _states(apt: Apt) -> dict[str, str]:
     """Return dpkg's state of each package. A package that must be reinstalled has the state `reinstreq`."""
     fields = "${binary:Package} ${db:Status-Status} ${db:Status-Eflag}\\n"
-    query = ["dpkg-query", f"--admindir={apt.dpkg_directory}", "--show", f"--showformat={fields}"]
-    rows = (line.split() for line in output_of(query, "could not read dpkg's database").splitlines())
+    command = ["dpkg-query", f"--admindir={apt.dpkg_directory}", "--show", f"--showformat={fields}"]
+    rows = (line.split() for line in query(command, "could not read dpkg's database").splitlines())
     return {name: state if flag == "ok" else flag for name, state, flag in rows}
 
 

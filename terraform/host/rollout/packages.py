@@ -25,10 +25,10 @@ from pathlib import Path
 from bucket import Bucket
 
 from _evernat_core import apt_sources
-from _evernat_core.apt import Apt, PackageError
+from _evernat_core.apt import APT_GET, Apt, PackageError
 from rollout.commands import CommandError, output_of, run
 
-APT = ["apt-get", "-qy", "-o", "DPkg::Lock::Timeout=300", "-o", "Dpkg::Use-Pty=0"]
+APT = [*APT_GET, "-o", "DPkg::Lock::Timeout=300"]
 APT_UPDATE = [*APT, "-o", "APT::Update::Error-Mode=any", "-o", "Acquire::http::Timeout=15", "update"]
 FALLBACK_MIRROR_DIR = Path("/var/cache/evernat-mirror")
 KEYRING_GLOBS = ("usr/share/keyrings/debian-archive-keyring.gpg", "etc/apt/trusted.gpg.d/*.[ga][ps][gc]")

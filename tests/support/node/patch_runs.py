@@ -77,7 +77,7 @@ class Cluster:
 
     def package_steps(self):
         return {
-            "check": lambda boot, is_patient: turns.Findings(self.node.has_updates),
+            "check": lambda boot, may_postpone: turns.Findings(self.node.has_updates),
             "find_restarts": lambda boot: steps.Restarts([], True),
             "install": self.install,
             "verify": self.verify,

@@ -12,6 +12,8 @@ from unittest.mock import Mock
 
 import pytest
 
+from _evernat_core import upgrades
+from _evernat_core.apt import COMMAND_SECONDS
 from evernat.cli import updates
 from evernat.health import catalog, needs_restart, snapshot, troubles
 from evernat.watcher.decision import ELSEWHERE
@@ -54,7 +56,7 @@ def test_the_list_for_apt_and_the_deferred_packages(
         monkeypatch.setattr(updates, name, str(tmp_path / name))
     monkeypatch.setattr(needs_restart, "OUTDATED_PIDS_FILE", str(tmp_path / "OUTDATED_PIDS_FILE"))
     monkeypatch.setattr(snapshot, "take", lambda _is_root: [seen("nat-a")])
-    monkeypatch.setattr(updates, "_simulated", lambda: SIMULATED)
+    monkeypatch.setattr(upgrades, "_simulate", lambda _arguments: SIMULATED)
     assert updates.main(["hold"]) == updates.main(["tell"]) == 0
     assert '"^corosync$"; "^pacemaker"; "^conntrackd$";' in (tmp_path / "APT_CONFIG_FILE").read_text()
     assert (tmp_path / "PENDING_UPGRADES_FILE").read_text().split() == ["corosync", "pacemaker-cli-utils"]
@@ -178,17 +180,17 @@ def test_deferred_upgrades_are_remembered_when_apt_fails(
     monkeypatch.setattr(updates, "PENDING_UPGRADES_FILE", str(host / "PENDING_UPGRADES_FILE"))
     monkeypatch.setenv("LC_ALL", "POSIX")
     for apt, code in (('[ "$LC_ALL" = C ] && echo Inst corosync', 0), ("exit 100", 1)):
-        monkeypatch.setattr(updates, "LIST_UPGRADES_COMMAND", ["sh", "-c", apt])
+        monkeypatch.setattr(upgrades, "APT_GET", ["sh", "-c", apt])
         assert (updates.main(["tell"]), (host / "PENDING_UPGRADES_FILE").read_text()) == (code, "corosync\n")
-    assert "exit status 100" in capsys.readouterr().err
-    monkeypatch.setattr(updates, "LIST_UPGRADES_COMMAND", [str(host / "no-apt-get")])
+    assert "ended with 100" in capsys.readouterr().err
+    monkeypatch.setattr(upgrades, "APT_GET", [str(host / "no-apt-get")])
     assert (updates.main(["tell"]), (host / "PENDING_UPGRADES_FILE").read_text()) == (1, "corosync\n")
 
 
 def test_apt_gets_the_nodes_environment_and_a_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
-    run = Mock()
+    run = Mock(return_value=subprocess.CompletedProcess([], 0, "", ""))
     monkeypatch.setattr(subprocess, "run", run)
-    updates._simulated()
+    upgrades.simulate_upgrade()
     given = run.call_args.kwargs
-    assert (given["stdin"], given["timeout"]) == (subprocess.DEVNULL, updates.LIST_SECONDS)
-    assert given["env"]["PATH"] == os.environ["PATH"]
+    assert (given["stdin"], given["timeout"]) == (subprocess.DEVNULL, COMMAND_SECONDS)
+    assert given["env"]["PATH"].startswith(os.environ["PATH"])
