@@ -105,7 +105,7 @@ class Mover(ABC):
                 self._deps.clock.sleep(0.5)
         return self.instance_id
 
-    def _log(self, level: str, **fields: Any) -> None:
+    def log(self, level: str, **fields: Any) -> None:
         self._call.log(level, action=self._call.action, **fields)
 
 

@@ -16,7 +16,7 @@ from _evernat_core.api import ApiError
 from _evernat_core.drift import Expected
 from evernat.aws import denials, hedging
 from evernat.pacemaker import ocf
-from evernat.resources.eip import claim_tags, client, dry_run, migrate, mover
+from evernat.resources.eip import claim_tags, client, dry_run, migrate, takeover_loop
 from evernat.resources.eip.association import FOREIGN, HERE, UNASSOCIATED, WITH_PEER, Association
 from evernat.resources.eip.client import Client
 from evernat.resources.eip.switchover_mover import SwitchoverMover
@@ -38,7 +38,7 @@ AGES = pytest.mark.parametrize("age", [0.0, 2.0, 5.0])
 @pytest.fixture
 def time(monkeypatch: pytest.MonkeyPatch) -> VirtualClock:
     found = VirtualClock()
-    for module in (api, client, denials, eip_witness, hedging, mover):
+    for module in (api, client, denials, eip_witness, hedging, takeover_loop):
         monkeypatch.setattr(module, "time", found)
     return found
 

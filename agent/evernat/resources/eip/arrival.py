@@ -10,7 +10,7 @@ target.
 from __future__ import annotations
 
 import time
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from evernat.aws import public_server
 from evernat.aws.endpoint import FALLBACK_URL, address_of, ec2_endpoint
@@ -39,6 +39,37 @@ UNVERIFIED = "the traffic could not be verified, because no public AWS server re
 CLIENT_UNVERIFIED = "only the node's own connections could be verified, because {}"
 DROPPED = "a firewall or routing rule on the node drops client packets"
 UNANSWERED = "client connections leave the node, but get no replies"
+
+# The states of the target's wait.
+TESTING = "testing"
+ARRIVED = "arrived"
+UNOBSERVED = "unobserved"  # no server could show the arrival, and the time for it has passed
+TIMED_OUT = "timed out"
+
+
+class Tally(NamedTuple):
+    """The test connections so far. `streak` counts the successes since the last failure."""
+
+    attempts: int = 0
+    successes: int = 0
+    streak: int = 0
+
+    def add(self, has_succeeded: bool) -> Tally:
+        if has_succeeded:
+            return Tally(self.attempts + 1, self.successes + 1, self.streak + 1)
+        return Tally(self.attempts + 1, self.successes)
+
+
+def decide(tally: Tally, has_server: bool, seconds_waited: float, seconds_left: float) -> str:
+    """Return the state of the wait. `seconds_left` are those of the action. No I/O."""
+    if not has_server:
+        return TESTING if seconds_waited < UNOBSERVED_SECONDS and seconds_left > 0 else UNOBSERVED
+    if tally.streak >= REQUIRED_SUCCESSES and seconds_waited >= MIN_PROPAGATION_SECONDS:
+        return ARRIVED
+    if seconds_left <= 0:
+        return TIMED_OUT
+    limit = MAX_PROPAGATION_SECONDS if tally.successes else SILENT_SECONDS
+    return TESTING if tally.streak or seconds_waited < limit else TIMED_OUT  # a streak may run past the limit
 
 
 def choose_server(settings: Settings) -> str:
@@ -71,23 +102,21 @@ class Arrival:
 
     def wait(self, deadline: Deadline, confirm: Callable[[], None]) -> str:
         """Wait until the traffic arrives. Return why it does not, or "". `confirm` may raise Failure."""
-        until, streak, successes, attempts = deadline.part(MAX_PROPAGATION_SECONDS), 0, 0, 0
-        while (streak and deadline.left() > 0) or (until.left() > 0 and (successes or until.spent() < SILENT_SECONDS)):
+        until, tally = deadline.part(deadline.left()), Tally()
+        server = None
+        while (state := decide(tally, not self.remark, until.spent(), until.left())) == TESTING:
+            time.sleep(POLL_INTERVAL if tally.attempts else 0.0)
             server = self._connect()
-            streak = streak + 1 if server else 0
-            successes, attempts = successes + bool(streak), attempts + 1
+            tally = tally.add(server is not None)
             confirm()
-            if server and streak >= REQUIRED_SUCCESSES and until.spent() >= MIN_PROPAGATION_SECONDS:
-                return self._test_client(server)
-            if self.remark and until.spent() >= UNOBSERVED_SECONDS:
-                break
-            time.sleep(POLL_INTERVAL)
-        if self.remark:
+        if state == UNOBSERVED:
             return ""
-        if server := self._reach_fallback():
+        if state == TIMED_OUT:
+            server = self._reach_fallback()
+        if server is not None:
             return self._test_client(server)
-        failed = f"{attempts - successes} of {attempts} test connections to {address_of(self._url)[0]} failed"
-        return f"the traffic did not arrive within {until.spent():.0f} s: {failed}"
+        failed = f"{tally.attempts - tally.successes} of {tally.attempts} test connections"
+        return f"the traffic did not arrive within {until.spent():.0f} s: {failed} to {address_of(self._url)[0]} failed"
 
     def _connect(self) -> Server | None:
         server = None if self.remark else public_server.connect(self._url, self._settings.private_ip, CONNECT_SECONDS)

@@ -1,11 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Model an Elastic IP's association and choose the next step of a failover, for mover.py. No I/O.
-
-The association in EC2 decides which node is active. To take over, a node removes the association that it has read, and
-then creates its own. If two nodes race, exactly one wins, as in a compare-and-swap: DisassociateAddress removes only
-the given association ID, and AssociateAddress fails while the address is in use.
-"""
+"""Model an Elastic IP's association, which decides which node is active. No I/O."""
 
 from __future__ import annotations
 
@@ -18,9 +13,6 @@ if TYPE_CHECKING:
 
 # Error text for an Elastic IP that is associated outside the cluster.
 OUTSIDE_CLUSTER_MESSAGE = "it was moved to an address outside this cluster"
-# Results of next_step(): already associated here, take it over, read it again, lost the race.
-# The values appear in the debug log as the field `step`.
-ALREADY_HERE, TAKE_OVER, REREAD, LOST_RACE = "here", "take", "read again", "lost"
 # Results of Association.location(). FOREIGN is an address outside the cluster.
 HERE, WITH_PEER, UNASSOCIATED, FOREIGN = "this node", "the peer", "unassociated", "foreign"
 
@@ -76,19 +68,6 @@ class Association:
             else "is not associated"
         )
         return f"{self.allocation_id} {where}"
-
-
-def next_step(seen: Association, is_here: bool, first_id: str | None, reads: int) -> str:
-    """Choose the next step after a read of the association.
-
-    first_id: the association ID of the first read, the only one that is ever removed; None on the first read.
-    reads: consecutive reads that showed this association. A single read may be stale and show an earlier holder.
-    """
-    if is_here:
-        return ALREADY_HERE
-    if first_id is None or seen.association_id in ("", first_id):
-        return TAKE_OVER
-    return REREAD if reads < 2 else LOST_RACE
 
 
 def associate(allocation_id: str, interface_id: str, private_ip: str, from_other: bool = False) -> Mapping[str, str]:

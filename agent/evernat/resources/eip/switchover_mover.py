@@ -8,15 +8,16 @@ Time is not critical, because both nodes forward meanwhile. The methods raise Fa
 from __future__ import annotations
 
 import contextlib
+import random
 from functools import partial
 from typing import TYPE_CHECKING, Callable, TypeVar
 
-from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
+from _evernat_core.api import UNAUTHORIZED_CODE, ApiError, retry_api_call
 from _evernat_core.eni_move import MoveError
 from evernat.pacemaker.ocf import Failure
 from evernat.resources.eip import routes
 from evernat.resources.eip.association import OUTSIDE_CLUSTER_MESSAGE, Association
-from evernat.resources.eip.client import CALL_SECONDS
+from evernat.resources.eip.client import CALL_SECONDS, retry_delay
 from evernat.resources.eip.confirmation import Confirmation
 from evernat.resources.eip.last_known import LastKnown
 from evernat.resources.eip.mover import INSTANCE_ID_SECONDS, EipMover
@@ -47,6 +48,7 @@ class SwitchoverMover(EipMover):
         self._confirmation = Confirmation(self._settings.interface_id, self._settings.private_ip)
         self._last_known = LastKnown(self._settings.allocation_id)
         self._checked_at = self._running_at = 0.0
+        self._backoff = partial(retry_delay, rng=random.Random())
 
     def check(self, why_unfit: Callable[[float], str], until: Deadline) -> None:
         """Check that the switchover can succeed, before anything changes.
@@ -54,7 +56,7 @@ class SwitchoverMover(EipMover):
         why_unfit: returns why this node's ENI cannot carry traffic, or "". Its argument is a timeout.
         """
         self._find_own_id(until.part(INSTANCE_ID_SECONDS))
-        self._source = self._retry_step("describe", lambda: self._read_consistent(until), until)
+        self._source = self._retry_step("describe", lambda: self.read_fresh(until), until)
         if self._is_foreign(self._source):
             raise Failure(f"{self._source}: {OUTSIDE_CLUSTER_MESSAGE}")
         problem = self._retry_step("describe", lambda: why_unfit(until.left()), until)
@@ -116,7 +118,7 @@ class SwitchoverMover(EipMover):
         try:
             self._reassociate(source.interface_id, source.private_ip, has_left, until)
         except Failure as failure:
-            self._log("warning", reason=f"the Elastic IP could not be returned to the peer: {failure}")
+            self.log("warning", reason=f"the Elastic IP could not be returned to the peer: {failure}")
             return False
         returned_at = self._now()
         self._held.clear()
@@ -161,7 +163,7 @@ class SwitchoverMover(EipMover):
         After a lost response, either node may have it, so both continue until EC2 responds. At the deadline,
         `has_moved` decides.
         """
-        self._log("notice", step="associate", interface=interface_id, address=private_ip)
+        self.log("notice", step="associate", interface=interface_id, address=private_ip)
         move = partial(self._deps.elastic_ip.associate, interface_id, private_ip, from_other=True)
         health = self._deps.api_health
         lost_before = health.lost
@@ -187,10 +189,14 @@ class SwitchoverMover(EipMover):
         """Retry one step, briefly even if EC2 refuses it."""
         end = until.part(RETRY_SECONDS)
 
+        def call() -> Result:
+            with self.timing(phase):
+                return request()
+
         def attempt() -> Result:
             try:
-                return self._retry(phase, end, lambda _unused: request())
+                return retry_api_call(call, self._deps.clock, self._now() + end.left(), self._backoff)
             except ApiError as error:
                 raise MoveError(str(error), "Timeout" if error.lost or error.busy else error.code) from error
 
-        return retry_refused(attempt, 0, self._log, self._deps.clock)
+        return retry_refused(attempt, 0, self.log, self._deps.clock)

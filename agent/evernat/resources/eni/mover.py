@@ -57,7 +57,7 @@ class EniMover(Mover):
             own_id = self._find_own_id(Deadline(READ_SECONDS, self._deps.clock.now))
             attachment = self._deps.client.describe(self._settings.interface_id, READ_SECONDS).held
         except (ApiError, Failure) as error:
-            self._log("warning", reason=f"the link is present, but EC2 could not be queried: {error}")
+            self.log("warning", reason=f"the link is present, but EC2 could not be queried: {error}")
             return True
         return attachment is not None and attachment.instance_id == own_id and attachment.status != "detaching"
 
@@ -89,7 +89,7 @@ class EniMover(Mover):
             may_be_free = is_free and not self._last_error
             return move(client, clock, wanted, end, self._log_event, guard, is_free=may_be_free)
 
-        self._outcome = retry_refused(move_it, self.failed, self._log, clock, self._explain)
+        self._outcome = retry_refused(move_it, self.failed, self.log, clock, self._explain)
         return self._outcome
 
     def wait_until_here(self, until: Deadline) -> bool:
@@ -130,7 +130,7 @@ class EniMover(Mover):
             self._last_error = f"{event['action']} answered {event['result']}"
         is_write = event["event"] == "decision" and event["step"] in ("detach", "attach")
         fields = {"call" if key == "action" else key: value for key, value in event.items()}
-        self._log("notice" if is_write else "debug", **fields)
+        self.log("notice" if is_write else "debug", **fields)
 
     def _explain(self, error: MoveError) -> str:
         """Format a failed move: the ENI's holder, the last API error if the reason omits it, and the reason.

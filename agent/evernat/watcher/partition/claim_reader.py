@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from evernat.resources.eip.association import Association
 from evernat.resources.eip.renewals import PEEK_SECONDS, RENEWAL_WAIT_SECONDS, Renewals
@@ -28,6 +28,50 @@ CONFIRMATIONS, CONFIRM_SECONDS = 2, 0.8
 # While no node can write its lease, partitioned nodes take the Elastic IP from each other. They slow down each time.
 WAIT_FACTOR, MAX_WAIT_SECONDS = 4, 600.0
 
+# What the standby knows about the peer's claim.
+UNREAD = "unread"  # no reading is conclusive yet
+VALID = "valid"
+ABSENT = "absent"
+
+
+class Knowledge(NamedTuple):
+    """The result of the readings so far, and when the next one is due."""
+
+    due: float
+    claim: str = UNREAD
+    has_had_errors: bool = False
+    confirmations_left: int = 0  # the further readings without a claim that ABSENT requires
+
+
+def after_error(known: Knowledge) -> Knowledge:
+    """Require confirmations after the first error. Counting later ones would let throttling prevent any failover."""
+    if known.has_had_errors:
+        return known
+    claim = VALID if known.claim == VALID else UNREAD
+    return known._replace(claim=claim, has_had_errors=True, confirmations_left=CONFIRMATIONS)
+
+
+def after_reading(known: Knowledge, seconds_left: float, began_at: float, now: float) -> Knowledge:
+    """Add a reading that began at `began_at`, when the claim had `seconds_left`."""
+    if seconds_left > 0:
+        expires_at = max(now + EXPIRY_POLL_SECONDS, began_at + seconds_left)  # a dead node does not renew it
+        confirmations = CONFIRMATIONS if known.has_had_errors else 0
+        return known._replace(claim=VALID, due=expires_at, confirmations_left=confirmations)
+    if known.confirmations_left:
+        return known._replace(due=now + CONFIRM_SECONDS, confirmations_left=known.confirmations_left - 1)
+    if known.claim == UNREAD:
+        return known._replace(claim=ABSENT, due=now)  # read once more while the cluster is still waiting for the peer
+    return known._replace(claim=ABSENT)
+
+
+def find_obstacle(claim: str, is_unrenewed: bool, is_peer_silent: bool) -> str:
+    """Return CLAIMED or UNKNOWN if this node must not take the Elastic IP, otherwise ""."""
+    if is_unrenewed or claim == ABSENT:
+        return ""
+    if claim == VALID:
+        return CLAIMED
+    return UNKNOWN if is_peer_silent else ""  # for a peer that replies, the start reads the claim
+
 
 class ClaimReader:
     """The standby's view of the claim during one loss of contact. `tick()` never blocks.
@@ -42,19 +86,16 @@ class ClaimReader:
         self._contact = contact
         self._is_starting = is_starting
         self._queries: Queries[ClaimReading] = Queries("claim", log)
-        self._due = now + FIRST_QUERY_SECONDS - ROUND_JITTER_SECONDS
-        self._is_claimed: bool | None = None
-        self._had_errors = False
-        self._confirmations_left = 0
+        self._known = Knowledge(due=now + FIRST_QUERY_SECONDS - ROUND_JITTER_SECONDS)
         self._wait_seconds = min(MAX_WAIT_SECONDS, RENEWAL_WAIT_SECONDS * WAIT_FACTOR ** max(0, min(losses, 9) - 1))
         self._renewals = Renewals(self._wait_seconds)
         self._peeks: Queries[Association] = Queries("claim", None)  # the same errors are logged for the readings
-        self._peek_due = self._due + PEEK_SECONDS
+        self._peek_due = self._known.due + PEEK_SECONDS
 
     @property
     def is_unclaimed(self) -> bool:
         """Whether EC2 has shown that the peer has no claim."""
-        return self._is_claimed is False
+        return self._known.claim == ABSENT
 
     @property
     def is_unrenewed(self) -> bool:
@@ -62,31 +103,30 @@ class ClaimReader:
         return self._renewals.have_ended
 
     def obstacle(self) -> str:
-        """Return CLAIMED or UNKNOWN if this node must not take the Elastic IP, otherwise ""."""
-        if self.is_unrenewed:
-            return ""
-        if self._is_claimed is None:
-            return "" if self._contact.silent_since is None else UNKNOWN  # for a peer that replies, a start checks
-        return CLAIMED if self._is_claimed else ""
+        return find_obstacle(self._known.claim, self.is_unrenewed, self._contact.silent_since is not None)
 
     def tick(self, unreliable_until: float, now: float) -> None:
         """Query EC2 if that is due. Before `unreliable_until`, the absence of a claim proves nothing."""
         outcome = self._queries.take()
         if isinstance(outcome, Exception):
-            self._require_confirmations()
-            self._due = now + self._queries.retry_delay()
+            self._known = after_error(self._known)._replace(due=now + self._queries.retry_delay())
         elif outcome is not None:
-            if outcome.had_errors:
-                self._require_confirmations()
-            self._record(max(outcome.seconds_left, unreliable_until - self._queries.began_at), now)
-            if outcome.seconds_left > 0 or self.is_unclaimed:
-                self._peek_due = self._due + PEEK_SECONDS
-            if outcome.seconds_left > 0:
-                self._renewals = Renewals(self._wait_seconds)
+            self._record(outcome, unreliable_until, now)
         self._peek(now)
-        if self._queries.is_idle and now >= self._due and not self._is_starting():  # a start makes its own query
-            self._due = now + min(MAX_QUERY_SECONDS, max(MIN_QUERY_SECONDS, self._contact.silent_for(now) / 10))
+        if self._queries.is_idle and now >= self._known.due and not self._is_starting():  # a start makes its own query
+            interval = min(MAX_QUERY_SECONDS, max(MIN_QUERY_SECONDS, self._contact.silent_for(now) / 10))
+            self._known = self._known._replace(due=now + interval)
             self._queries.begin(self._witness.read_claim, now)
+
+    def _record(self, reading: ClaimReading, unreliable_until: float, now: float) -> None:
+        began_at = self._queries.began_at
+        if reading.had_errors:
+            self._known = after_error(self._known)
+        self._known = after_reading(self._known, max(reading.seconds_left, unreliable_until - began_at), began_at, now)
+        if reading.seconds_left > 0 or self.is_unclaimed:  # a conclusive reading postpones the plain reads
+            self._peek_due = self._known.due + PEEK_SECONDS
+        if reading.seconds_left > 0:
+            self._renewals = Renewals(self._wait_seconds)
 
     def _peek(self, now: float) -> None:
         """Watch for renewals, so that lagging reads or a failing tag API cannot prevent a failover."""
@@ -96,23 +136,3 @@ class ClaimReader:
         if self._peeks.is_idle and now >= self._peek_due:
             self._peek_due = now + PEEK_SECONDS
             self._peeks.begin(self._witness.peek, now)
-
-    def _record(self, seconds_left: float, now: float) -> None:
-        if seconds_left > 0:
-            self._is_claimed = True
-            # Check again on expiry, because a dead node does not renew its claim.
-            self._due = max(now + EXPIRY_POLL_SECONDS, self._queries.began_at + seconds_left)
-            self._confirmations_left = CONFIRMATIONS if self._had_errors else 0
-        elif self._confirmations_left:
-            self._confirmations_left -= 1
-            self._due = now + CONFIRM_SECONDS
-        else:
-            if self._is_claimed is None:
-                self._due = now  # query once more while the cluster is still waiting for the peer
-            self._is_claimed = False
-
-    def _require_confirmations(self) -> None:
-        """Handle the first error. Later ones do not count, or constant throttling would prevent any failover."""
-        if not self._had_errors:
-            self._had_errors, self._confirmations_left = True, CONFIRMATIONS
-            self._is_claimed = self._is_claimed or None

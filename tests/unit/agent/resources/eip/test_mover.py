@@ -20,8 +20,8 @@ from evernat.kernel import netconfig, netlink
 from evernat.kernel.netconfig import PermanentLinkConfig, View
 from evernat.kernel.netlink import Address, Link, Route, Rule
 from evernat.pacemaker import commands, ocf
-from evernat.resources.eip import claim_tags, cleanup, mover, route_mover, switchover_mover
-from evernat.resources.eip.association import ALREADY_HERE, LOST_RACE, REREAD, TAKE_OVER, Association, next_step
+from evernat.resources.eip import claim_tags, cleanup, route_mover, switchover_mover, takeover
+from evernat.resources.eip.association import Association
 from evernat.resources.eip.client import Client
 from evernat.resources.eip.routes import ACTIVE, Target
 from evernat.resources.eip.routes import Route as ClientRoute
@@ -50,14 +50,6 @@ from tests.support.node.fixtures import Recorder
 @pytest.fixture
 def bench(log: Recorder) -> Callable[..., Bench]:
     return lambda holder="", answers=False: Bench(log, holder, answers)
-
-
-def test_only_the_association_that_was_read_is_ended() -> None:
-    peers, another = Association(EIP, "one", PEER_ENI), Association(EIP, "two", PEER_ENI)
-    assert next_step(peers, True, None, 1) == ALREADY_HERE
-    assert next_step(peers, False, None, 1) == next_step(peers, False, "one", 3) == TAKE_OVER
-    assert next_step(Association(EIP), False, "one", 1) == TAKE_OVER
-    assert [next_step(another, False, "one", reads) for reads in (1, 2)] == [REREAD, LOST_RACE]
 
 
 @pytest.mark.parametrize(
@@ -309,7 +301,7 @@ def test_one_answer_with_another_holder_is_no_lost_race(bench: Callable[..., Ben
     made.ec2.errors["associate"], began = ["Resource.AlreadyAssociated"], made.clock.now()
     made.take()
     assert made.ec2.place[2] == ME
-    assert made.clock.now() - began == pytest.approx(mover.REREAD_INTERVAL)
+    assert made.clock.now() - began == pytest.approx(takeover.REREAD_INTERVAL)
     assert "mark" not in made.ec2.calls  # an old answer is no trouble of EC2's
 
 
@@ -706,8 +698,7 @@ def test_the_time_of_the_routes_has_the_pauses_between_their_tries(bench: Callab
 
 def test_the_log_has_each_write(bench: Callable[..., Bench], log: Recorder) -> None:
     bench(PEER).take()
-    assert [fields["step"] for _level, fields in log.lines if "step" in fields] == [
-        "take",
+    assert [fields["step"] for level, fields in log.lines if level == "notice"] == [
         "disassociate",
         "associate",
         "route",
