@@ -71,8 +71,12 @@ class ElasticIp(Cluster):
         return self.lab.settings.delays.elastic_ip_injected_ms
 
     def moves_since(self, mark: int) -> int:
-        """Count disassociations, because an active node also calls AssociateAddress to confirm its address."""
-        return sum(call.action == "DisassociateAddress" and call.mutates for call in self.lab.aws.calls.since(mark))
+        """Count the calls that end an association. An active node also calls AssociateAddress to confirm its own."""
+        return sum(
+            call.action == "DisassociateAddress" or call.params.get("AllowReassociation") == "true"
+            for call in self.lab.aws.calls.since(mark)
+            if call.mutates
+        )
 
     def start_in(self, journal: list[str], fault: float, first_answer: float) -> tuple[list[Phase], bool]:
         return service_timeline(journal, fault, first_answer), False

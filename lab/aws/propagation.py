@@ -67,10 +67,12 @@ class Propagation:
         return tables
 
 
-def propagating(associations: Associations, groups: Sequence[Associations]) -> dict[str, tuple[str | None, ...]]:
+def propagating(
+    associations: Associations, groups: Sequence[Associations]
+) -> dict[str, tuple[tuple[str, str] | None, ...]]:
     """Pure: the Elastic IPs for which a group of flows does not see `associations`, as in `Snapshot.propagating`."""
     return {
-        public: tuple(group[public][1] if public in group else None for group in groups)
+        public: tuple(group.get(public) for group in groups)
         for public in sorted(set(associations).union(*groups))
         if any(group.get(public) != associations.get(public) for group in groups)
     }

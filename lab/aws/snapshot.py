@@ -166,9 +166,9 @@ class Snapshot:
     instances: dict[str, InstanceRecord] = field(default_factory=dict)
     nat_gateways: dict[str, NatGatewayRecord] = field(default_factory=dict)
     associations: Associations = field(default_factory=dict)
-    # Only as packets see the account: each Elastic IP that is propagating, with its private address for each group of
-    # flows. None: the group's packets are lost.
-    propagating: Mapping[str, tuple[str | None, ...]] = field(default_factory=dict)
+    # Only as packets see the account: each Elastic IP that is propagating, with its ENI and private address for each
+    # group of flows. None: the group's packets are lost.
+    propagating: Mapping[str, tuple[tuple[str, str] | None, ...]] = field(default_factory=dict)
 
 
 def take(backend: Any) -> Snapshot:

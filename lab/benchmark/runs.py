@@ -11,7 +11,9 @@ from typing import Any
 from lab.benchmark.results import summary
 
 POWER_CUT, FREEZE, SWITCHOVER = "power cut", "freeze", "switchover"
-FAULTS = (POWER_CUT, FREEZE, SWITCHOVER)
+PARTITION, PATH_FAILURE = "partition", "path failure"
+USUAL_FAULTS = (POWER_CUT, FREEZE, SWITCHOVER)
+FAULTS = (*USUAL_FAULTS, PARTITION, PATH_FAILURE)
 
 
 @dataclass(frozen=True)

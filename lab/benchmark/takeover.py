@@ -32,7 +32,7 @@ from lab.benchmark.contenders.released import FirstRelease, LastRelease
 from lab.benchmark.contenders.standby_elsewhere import StandbyElsewhere
 from lab.benchmark.contenders.zones import Zones
 from lab.benchmark.results import delays_of, names_of, save
-from lab.benchmark.runs import FAULTS, POWER_CUT, SWITCHOVER, Run
+from lab.benchmark.runs import FAULTS, POWER_CUT, SWITCHOVER, USUAL_FAULTS, Run
 from lab.benchmark.worker import Task, Worker, WorkerError, say
 from lab.lab import QUICK_DELAYS, Delays, LabError, LabSettings
 from lab.profiles import PROFILES
@@ -65,7 +65,7 @@ BUILDERS = 2  # contenders that are built at the same time
 RUN_LIMIT = 600.0
 RESTORE_LIMIT = 300.0
 ELASTIC_IP_OVERHEAD_MS = 2100  # the target for a power cut: median downtime beyond the injected delays
-RIVAL_FACTOR = 1.2  # the target for that downtime, relative to RIVAL's
+RIVAL_FACTORS = {"default": 1.15, "adverse": 1.25}  # the target for that downtime relative to RIVAL's, by profile
 IDLE_MEMORY_MIB = 490  # the target for both nodes of a new cluster
 GIVE_UP_AFTER = 3  # failures of a contender in a row
 
@@ -74,7 +74,8 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--quick", action="store_true", help="for CI: one run, two contenders, short delays")
     known = f"of {', '.join(CONTENDERS)}; default: all but the last {len(ON_DEMAND)}"
     parser.add_argument("--contenders", type=names_of(CONTENDERS), metavar="A,B", help=known)
-    parser.add_argument("--faults", type=names_of(FAULTS), metavar="A,B", help=f"of {', '.join(FAULTS)}; default: all")
+    known = f"of {', '.join(FAULTS)}; default: the first {len(USUAL_FAULTS)}"
+    parser.add_argument("--faults", type=names_of(FAULTS), metavar="A,B", help=known)
     parser.add_argument("--profile", choices=PROFILES, default="default", help="how EC2 behaves: see lab/profiles.py")
     parser.add_argument("--resume", action="store_true", help="go on with the record in --out up to --runs")
     parser.add_argument(
@@ -91,7 +92,7 @@ class Takeover:
         self.began = time.monotonic()
         self.delays = delays_of(options)
         self.contenders: tuple[str, ...] = options.contenders or USUAL
-        self.faults: tuple[str, ...] = options.faults or FAULTS
+        self.faults: tuple[str, ...] = options.faults or USUAL_FAULTS
         self.wanted: int = options.runs
         self.runs: list[Run] = []
         self.told: dict[str, Any] = {}
@@ -288,8 +289,8 @@ def run(options: argparse.Namespace) -> dict[str, Any]:
     limit_ms = benchmark.delays.elastic_ip_injected_ms + ELASTIC_IP_OVERHEAD_MS
     if options.profile == "default":
         failures += runs.missed_targets(benchmark.runs, ELASTIC_IP, limit_ms)
-        failures += runs.slower_than(benchmark.runs, ELASTIC_IP, RIVAL, RIVAL_FACTOR)
-    else:  # its delays and gaps have no target
+    else:  # its delays and gaps have no absolute target
         failures += runs.lost_flows(benchmark.runs, ELASTIC_IP)
+    failures += runs.slower_than(benchmark.runs, ELASTIC_IP, RIVAL, RIVAL_FACTORS[options.profile])
     failures += runs.excess_memory(saved, ELASTIC_IP, IDLE_MEMORY_MIB)
     return {**record, "failures": failures}

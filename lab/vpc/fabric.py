@@ -516,7 +516,7 @@ class Fabric:
         """Bring rules and routes to what network, plugs and power say."""
         complete = self._complete()
         network = complete.only(4)
-        ruleset, addresses = rules.vpc_ruleset(network), rules.public_addresses(network)
+        ruleset, addresses = rules.vpc_ruleset(network), rules.public_addresses(network, self._live())
         if (ruleset, addresses) != (self._ruleset, self._addresses):
             new_rules = "" if ruleset == self._ruleset else rules.emptying(self._ruleset) + ruleset
             namespaces.nft(self.vpc_netns, new_rules + addresses)

@@ -119,9 +119,9 @@ class Network:
     interfaces: tuple[Interface, ...] = ()
     endpoints: tuple[str, ...] = ()
     nat_gateways: tuple[NatGateway, ...] = ()
-    # Public addresses whose private address depends on the flow: one for each group of flows, or None to drop that
-    # group's packets. This overrides `Interface.public_ips`.
-    propagating: tuple[tuple[str, tuple[str | None, ...]], ...] = ()
+    # Public addresses whose interface and private address depend on the flow: one pair for each group of flows, or
+    # None to drop that group's packets. This overrides `Interface.public_ips`.
+    propagating: tuple[tuple[str, tuple[tuple[str, str] | None, ...]], ...] = ()
 
     def subnet(self, subnet_id: str) -> Subnet | None:
         return next((subnet for subnet in self.subnets if subnet.id == subnet_id), None)

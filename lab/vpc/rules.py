@@ -203,33 +203,47 @@ def emptying(ruleset: str) -> str:
     return "".join(["table ip vpc\n", "flush table ip vpc\n", *(f"flush set ip vpc {name}\n" for name in sets)])
 
 
-def public_addresses(network: Network) -> str:
-    """Which private address has which public one. It changes by itself, when an Elastic IP moves."""
+def public_addresses(network: Network, live: frozenset[str] = frozenset()) -> str:
+    """Return the rules that map private to public addresses. `live` has the interfaces of running hosts."""
     public = sorted(pair for each in network.interfaces for pair in each.public_ips)
     lines = ["flush map ip vpc public_of", "flush map ip vpc private_of"]
     for private, address in public:
         lines.append(f"add element ip vpc public_of {{ {private} : {address} }}")
         lines.append(f"add element ip vpc private_of {{ {address} : {private} }}")
     lines += [f"flush chain ip vpc propagating_{chain}" for chain in ("in", "forward", "out")]
-    return "\n".join([*lines, *_propagating(network), ""])
+    return "\n".join([*lines, *_propagating(network, live), ""])
 
 
-def _propagating(network: Network) -> Iterable[str]:
+def _propagating(network: Network, live: frozenset[str]) -> Iterable[str]:
     """Return the rules that override the maps while an Elastic IP's association propagates."""
     mapped = {public: private for each in network.interfaces for private, public in each.public_ips}
-    for public, privates in network.propagating:
-        for group, private in enumerate(privates):
-            if private is None:
-                continue
-            for flows in _flow_group("dport", group, len(privates)):
-                yield f"add rule ip vpc propagating_in ip daddr {public} {flows} ip daddr set {private} return"
-            for flows in _flow_group("sport", group, len(privates)):
-                yield f"add rule ip vpc propagating_forward ip saddr {private} {flows} accept"
-                # Before every drop, because the private address may be changing from one Elastic IP to another.
-                yield f"insert rule ip vpc propagating_out ip saddr {private} {flows} ip saddr set {public} accept"
+    for public, places in network.propagating:
+        for group, place in enumerate(places):
+            if place is not None:
+                yield from _carry(network, live, public, place, group, len(places))
         yield f"add rule ip vpc propagating_in ip daddr {public} drop"
         if public in mapped:
             yield f"add rule ip vpc propagating_out ip saddr {mapped[public]} drop"
+
+
+def _carry(
+    network: Network, live: frozenset[str], public: str, place: tuple[str, str], group: int, groups: int
+) -> Iterable[str]:
+    """Return the rules that carry one group of flows through an interface's private address."""
+    interface_id, private = place
+    device = device_name(interface_id)
+    # If the private address has moved too, the VPC's routes already lead to its new interface.
+    has_moved = any(private in each.private_ips and each.id != interface_id for each in network.interfaces)
+    deliver = "return"
+    if has_moved:
+        deliver = f'dup to {private} device "{device}" drop' if interface_id in live else "drop"
+    for flows in _flow_group("dport", group, groups):
+        yield f"add rule ip vpc propagating_in ip daddr {public} {flows} ip daddr set {private} {deliver}"
+    for flows in _flow_group("sport", group, groups):
+        yield f'add rule ip vpc propagating_forward ip saddr {private} {flows} iifname "{device}" accept'
+        yield f"add rule ip vpc propagating_forward ip saddr {private} {flows} drop"
+        # Before every drop, because the private address may be changing from one Elastic IP to another.
+        yield f"insert rule ip vpc propagating_out ip saddr {private} {flows} ip saddr set {public} accept"
 
 
 def _flow_group(port: str, group: int, groups: int) -> list[str]:
@@ -304,9 +318,9 @@ def _crossing(interfaces: Iterable[Interface]) -> str:
         "    type filter hook forward priority filter; policy drop;",
         f'    oifname "{VOID_DEVICE}" drop',
         "    oifname @checked oifname . ip daddr != @own drop",
+        f'    oifname "{INTERNET_DEVICE}" jump propagating_forward',
         # The gateway knows an interface by its own address: what comes un-NATed, or by another one, has no way out.
         f'    oifname "{INTERNET_DEVICE}" iifname . ip saddr != @own drop',
-        f'    oifname "{INTERNET_DEVICE}" jump propagating_forward',
         f'    oifname "{INTERNET_DEVICE}" ip saddr != @public_of drop',
         f'    oifname "{INTERNET_DEVICE}" accept',
         "    ct state established,related accept",

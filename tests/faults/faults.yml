@@ -8,7 +8,7 @@ subsets:
     elastic_ip: [H1-power-cut, C4-planned-move, N3-nothing-between, "A8-denied-once-at-takeover[ReplaceRoute]", "K1-rules-flushed[holder]"]
     eni: [H1-power-cut, C4-standby-mode, E1-detach-stuck]
   ci:
-    elastic_ip: [H1-power-cut, "H4-taker-dies[DisassociateAddress]", C4-planned-move, N1-ring-cut, A2-associate-denied-at-planned-move,
+    elastic_ip: [H1-power-cut, "H4-taker-dies[AssociateAddress]", C4-planned-move, N1-ring-cut, A2-associate-denied-at-planned-move,
       "A8-denied-once-at-takeover[ReplaceRoute]"]
     eni: [H1-power-cut, C2-corosync-killed-alone, C4-standby-mode, N1-ring-cut, N3-nothing-between, N8-back-while-throttled, A3-throttled,
       E1-detach-stuck, K1]
@@ -97,12 +97,23 @@ H4-pause-meanwhile:
 H4-taker-dies:
   title: The active instance pauses, and resumes when the standby has lost power partway through the failover
   skip: {eni: &eip_calls "A floating ENI fails over without changes to the Elastic IP or the routes.", multi_az: *active}
-  vary: {action: [DisassociateAddress, AssociateAddress, ReplaceRoute]}
+  vary: {action: [AssociateAddress, ReplaceRoute]}
   steps:
     - power_cut_at_call: {at: standby, and_next: true}
     - pause: {at: holder, until: struck}
     - wait: {for: 3, until: flowing, within: 27}
   expect: {moves: at most 2, holder: same, outage: detection + move + 20}
+
+# Without its marker tag, the standby moves the Elastic IP in two calls. The resumed node has to associate the free address itself.
+H4-taker-dies-in-swap:
+  title: The active instance pauses, and resumes when the standby has lost power after DisassociateAddress
+  skip: {eni: *eip_calls, multi_az: *active}
+  steps:
+    - api: {at: standby, action: CreateTags, what: error, code: UnauthorizedOperation, and_next: true}
+    - power_cut_at_call: {at: standby, action: DisassociateAddress, and_next: true}
+    - pause: {at: holder, until: struck}
+    - wait: {for: 3, until: flowing, within: 27}
+  expect: {moves: 1, holder: same, outage: detection + move + 30}
 
 # Half of the tolerated time, because a busy machine makes the pause longer.
 H5-pause-short:
@@ -256,15 +267,15 @@ H12-start-killed:
     - power_cut: {at: holder, until: flowing}
   expect: {moves: 1, holder: peer, outage: detection + fault + move}
 
-# The resumed node answers probes, which blocks the standby. So it has to associate the free address itself.
+# The resumed node answers probes, which blocks the standby. So it has to notice that the address has left.
 H12-start-killed-after-pause:
-  title: The active instance pauses, and resumes when the standby's start action was killed after DisassociateAddress
+  title: The active instance pauses, and resumes when the standby's start action was killed after AssociateAddress
   skip: {eni: *eip_calls}
   steps:
     - agent_killed: {at: standby, task: start, and_next: true}
     - pause: {at: holder, until: struck}
     - wait: {for: 3, until: flowing, within: 27}
-  expect: {moves: 1, holder: any, outage: detection + move + 20}
+  expect: {moves: at most 2, holder: any, outage: detection + move + 20}
 
 H12-stop-killed:
   title: The stop action is killed after its detach
@@ -616,7 +627,7 @@ N7-mtu-hole:
 # The standby must probe again before it retries. Throttling outlasts the isolation, because a call just after the last lost probe is legitimate.
 N8-back-while-throttled:
   title: The active node is isolated, and returns while EC2 throttles the failover's first write
-  vary: {action: [DisassociateAddress]}
+  vary: {action: [AssociateAddress]}
   steps:
     - api: {at: both, what: throttle, for: 1, and_next: true}
     - isolate: {at: holder, for: 7}
@@ -760,7 +771,7 @@ A4-api-slow-at-takeover:
 
 A5-answer-lost:
   title: EC2 carries out a call of a failover, and the response is lost
-  vary: {action: [DisassociateAddress, AssociateAddress, ReplaceRoute]}
+  vary: {action: [AssociateAddress, ReplaceRoute]}
   steps:
     - api: {at: standby, what: drop-after, count: 1, and_next: true}
     - power_cut: {at: holder, for: 1, until: flowing}
@@ -827,7 +838,7 @@ A8-denied:
 
 A8-denied-once-at-takeover:
   title: EC2 denies a write of a failover once
-  vary: {action: [DisassociateAddress, AssociateAddress, ReplaceRoute]}
+  vary: {action: [AssociateAddress, ReplaceRoute]}
   steps:
     - api: {at: standby, what: error, code: UnauthorizedOperation, count: 1, and_next: true}
     - power_cut: {at: holder, for: 1, until: flowing, within: 30}

@@ -42,6 +42,7 @@ CONFIGURATION = "/etc/corosync/corosync.conf"
 SCHEDULER_INPUTS = "var/lib/pacemaker/pengine"
 FENCE_SECONDS = 45.0  # in addition to the fencing delays: boto3, the calls, and a shutdown timeout of 30 s
 REPAIRS = "/run/evernat-e*-*.path"  # the agents' records of recent repairs
+LATE_WRITES = "/run/evernat-*.late-*association"
 PATH_FAILURES = "/var/lib/evernat/path-failure-* /run/evernat-*.path-failure"
 # Variables of the collection. The short drift check interval makes changes in EC2 visible within a case.
 FENCING_ON = "cluster_fencing=aws"
@@ -198,11 +199,12 @@ class Stage:
     def _forget_repairs(self) -> None:
         """Reset the repair counts between cases, because the agents report a third repair within 15 minutes.
 
-        Also clear the records of path failures, which would block the next case's failback or failover.
+        Also clear the records of path failures, which would block the next case's failback or failover, and those of
+        unanswered writes, after which the standby polls EC2 for 15 minutes.
         """
         for instance in self.pair.lab.pair():
             with contextlib.suppress(HostError):  # the node is off, and its boot clears them
-                self.pair.run(instance, "sh", "-c", f"rm -f {REPAIRS} {PATH_FAILURES}")
+                self.pair.run(instance, "sh", "-c", f"rm -f {REPAIRS} {PATH_FAILURES} {LATE_WRITES}")
 
     def _inject(self, steps: Sequence[Step], observer: Observer, traffic: Traffic | None) -> None:
         """Inject the steps' faults, each after or during the previous one."""

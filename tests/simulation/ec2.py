@@ -118,15 +118,18 @@ class Connection:
         action = f"{parameters['Action']} (dry run)" if "DryRun" in parameters else parameters["Action"]
         world.calls.append((sent_at, self.node.name, action))
         world.rules.check_request(self.node, action)
+        is_takeover = world.rules.record_request(self.node, parameters)
 
         def serve():
             try:
                 if failure in ERROR_CODES:
                     raise Rejected(ERROR_CODES[failure])
-                response = None if failure == "request lost" else self._execute(parameters, sent_at)
+                response = None if failure == "request lost" else self._execute(parameters, sent_at, is_takeover)
             except Rejected as rejection:
                 response = error(*rejection.args)
             world.trigger(action)
+            if is_takeover:  # it also ends the peer's association
+                world.trigger("DisassociateAddress")
             world.clock.sleep(latency - on_the_way)
             if failure != "no response":
                 responses.put(error("ConnectionError") if failure.endswith("lost") else response)
@@ -141,7 +144,7 @@ class Connection:
             raise response
         return fromstring(f"<response>{response}</response>")
 
-    def _execute(self, parameters, sent_at):
+    def _execute(self, parameters, sent_at, is_takeover):
         action, name = parameters["Action"], parameters.get("NetworkInterfaceId")
         keys = ("AllocationId", "AssociationId", "ResourceId.1", "RouteTableId", "Filter.1.Value.1")
         resource = next(parameters[key] for key in keys if key in parameters)
@@ -173,6 +176,8 @@ class Connection:
             if is_in_use and parameters["AllowReassociation"] == "false":
                 raise Rejected("Resource.AlreadyAssociated", f"associated with associate-id {before['association']}")
             if before["eni"] != name:
+                if is_takeover and service.owner:
+                    self.world.rules.check_takeover(service.owner, self.node, sent_at)
                 service.associate(name)
         if service.state != before:
             recipient = () if name in (None, self.node.name) else ("for", name)

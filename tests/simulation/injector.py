@@ -18,6 +18,9 @@ class Injector:
         self.world, self.clock = world, world.clock
         self._dead = None
 
+    def nothing(self, _node, _fault):
+        """Only let time pass."""
+
     def crash(self, node, _fault):
         """Lose a node for good. Only one is lost, so that each service keeps a node."""
         if self._dead is None:

@@ -4,12 +4,15 @@
 
 from __future__ import annotations
 
+import math
+
 from greenlet import getcurrent
 
 from tests.simulation.ec2 import DELETED, FOREIGN, IN_GAP
 
 RECOVERY_SECONDS, STABLE_SECONDS = 30.0, 10.0  # until NAT must be back, and how long the run continues after that
 LASTING_RECOVERY_SECONDS, LASTING_STABLE_SECONDS = 60.0, 30.0  # the same with a gray failure or a lasting EC2 fault
+SECOND_CHANCE_SECONDS = 120.0  # the extra time if the standby's own path has failed, and so may have a second attempt
 # A node counts as healthy once it has been active and unimpaired for this long, plus the time that its lease needs
 # to reach the peer: EC2's staleness and CALLS_IN_FLIGHT calls.
 HEALTHY_SECONDS, CALLS_IN_FLIGHT = 5.0, 4
@@ -45,11 +48,14 @@ class Rules:
         self.downtime = dict.fromkeys(world.services, 0.0)
         self._outages = dict.fromkeys(world.services, "")
         self._must_keep_nat = all(fault.kind in HARMLESS_KINDS for fault in scenario.faults)
+        self._takeovers = {}  # by service and ENI, when the latest reassociation to it was sent
         self._failed_paths, self._late_associations = set(), 0
         self._recovery, self._stable = RECOVERY_SECONDS, STABLE_SECONDS
         if scenario.has_lasting_fault:
             self._recovery, self._stable = LASTING_RECOVERY_SECONDS + scenario.stale[1], LASTING_STABLE_SECONDS
-        profile = world.profile  # AWS's own delays, with the four writes of a failover
+        if sum(len(fault.nodes) for fault in scenario.faults if fault.kind == "path failure") > 1:
+            self._recovery += SECOND_CHANCE_SECONDS
+        profile = world.profile  # AWS's own delays, with the four writes of a compare-and-swap failover
         self._recovery += 4 * profile.write_seconds + profile.flow_spread_seconds + profile.move_gap_seconds
         self._recovery += scenario.propagation
 
@@ -98,8 +104,19 @@ class Rules:
             if self._late_associations > len(self.world.services):
                 self._report(POLLING_BY_WRITE)
 
+    def record_request(self, node, parameters):
+        """Return whether the current process is sending a reassociation outside a switchover."""
+        if parameters.get("AllowReassociation") != "true" or "DryRun" in parameters:
+            return False
+        action = node.members[parameters["AllocationId"]].action
+        if action and action.process is getcurrent().process:
+            if action.name == "migrate_from":
+                return False
+            self._takeovers[parameters["AllocationId"], node.name] = self.world.clock.now
+        return True
+
     def check_takeover(self, owner, taker, sent_at):
-        """Check a DisassociateAddress call that `taker` sent at `sent_at`."""
+        """Check a disassociation or reassociation that `taker` sent at `sent_at`."""
         grace = HEALTHY_SECONDS + self._in_flight(taker)
         if owner.is_active and sent_at > max(owner.active_since, owner.node.impaired_until) + grace:
             self._report(TAKEN_FROM_HEALTHY)
@@ -107,7 +124,10 @@ class Rules:
     def check_route_write(self, service, kind, table, eni, writer, sent_at):
         decided_at = sent_at - self._in_flight(writer)
         if all(state["eni"] != eni for state in service.states_since(decided_at - OWNERSHIP_SECONDS)):
-            self._report(ROUTE_WITHOUT_ADDRESS)
+            if self._takeovers.get((service.name, eni), -math.inf) < decided_at - OWNERSHIP_SECONDS:
+                self._report(ROUTE_WITHOUT_ADDRESS)
+            elif service.owner:  # the route accompanies a takeover, so the same rule applies to it
+                self.check_takeover(service.owner, writer, sent_at)
         read_at = decided_at - OPERATOR_SECONDS
         if writer.blind_until > read_at:  # the last known state may be of any age
             read_at = 0.0

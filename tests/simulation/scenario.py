@@ -42,6 +42,9 @@ class Fault(NamedTuple):
         return " ".join([self.kind, self.nodes, *(each for each in changed if not each.startswith(("kind", "nodes")))])
 
 
+NO_MARKS = Fault("api", "b", 30, failure="refused", action="evernat:asked")  # no read of this node is proven fresh
+
+
 class Scenario(NamedTuple):
     """A cluster and its faults. Each service is named after its preferred node; the next node is its standby.
 
@@ -136,10 +139,34 @@ def _interrupted_failover(dice, scenario):
     return _before(scenario, Fault("pause", seconds=dice.uniform(4, 10)), second, kept=0)
 
 
+def _interrupted_swap(dice, scenario):
+    """The same with a compare-and-swap, which frees the address. The watcher waits 6 s instead of its mark."""
+    pause = Fault("pause", seconds=dice.uniform(12, 18))
+    waiting = Fault("nothing", after=6.0)  # because a fault waits only 8 s for its call
+    second = Fault(dice.choice(["crash", "reboot"]), "b", dice.uniform(1, 30), "DisassociateAddress")
+    return _before(scenario, NO_MARKS, pause, waiting, second, kept=0)
+
+
+def _late_write(dice, scenario):
+    """The standby's first write arrives minutes late. The active node returns before or after the second one."""
+    action = dice.choice(["AssociateAddress", "AssociateAddress", "DisassociateAddress"])
+    swaps = action == "DisassociateAddress"
+    late = Fault("api", "b", 12 if swaps else 4, latency=dice.uniform(60, 360), action=action)
+    pause = Fault("pause", seconds=dice.uniform(3, 10) + 6 * swaps)
+    return _before(scenario, *[NO_MARKS] * swaps, late, pause, kept=0)
+
+
 def _gray_failure(dice, scenario):
     failure = Fault("path failure", dice.choice("aab"), dice.choice([FOREVER, dice.uniform(5, 60)]))
     later = scenario.faults[0]._replace(after=dice.uniform(0, 50))
     return _before(scenario, failure, later, kept=0)._replace(home_after=10)
+
+
+def _second_gray_failure(dice, scenario):
+    """The first node recovers unnoticed, and then the second one fails."""
+    first = Fault("path failure", "a", dice.uniform(40, 60))
+    second = Fault("path failure", "b", FOREVER, after=dice.uniform(60, 130))
+    return _before(scenario, first, second, kept=0)
 
 
 def _remote_failure(dice, scenario):
@@ -168,7 +195,10 @@ INCIDENTS = (
     _unmovable_routes,
     _late_route_read,
     _interrupted_failover,
+    _interrupted_swap,
+    _late_write,
     _gray_failure,
+    _second_gray_failure,
     _remote_failure,
     _operators_change,
     _maintenance,

@@ -141,6 +141,16 @@ def test_a_switchover_without_its_routes_fails(run, failure, after, moves):
     assert "path" not in world.nodes["a"].members["a"].attributes  # the source has diagnosed no failure
 
 
+@pytest.mark.parametrize(
+    ("propagation", "faults"),
+    [(12, (lasting("ReplaceRoute", "unavailable", "ReplaceRoute (dry run)"),)), (22, ())],
+    ids=["for a route", "for late traffic"],
+)
+def test_a_rollback_costs_no_downtime_while_aws_propagates_slowly(propagation, faults):
+    world = World(Scenario((SWITCHOVER, *faults), propagation=propagation, duration=120))
+    assert (owners(world), downtime(world)) == ("aba", 0)
+
+
 def test_a_switchover_that_cannot_be_verified_reports_that(run):
     world = run(Fault("internet outage", seconds=60), SWITCHOVER)
     assert "could not be verified" in report(world)["remark"]
@@ -165,9 +175,32 @@ def test_a_failback_that_finds_no_internet_is_not_repeated(run):
     assert owners(run(SWITCHOVER, GRAY._replace(after=30), home_after=60, duration=400)) == "abab"
 
 
-@pytest.mark.parametrize(("kind", "moves"), [("internet outage", "a"), ("dead servers", "a"), ("path failure", "ab")])
-def test_a_failure_on_both_nodes_moves_the_traffic_at_most_once(run, kind, moves):
-    assert owners(run(Fault(kind, "ab", 200))) == moves
+@pytest.mark.parametrize("kind", ["internet outage", "dead servers"])
+def test_an_outage_beyond_the_cluster_moves_nothing(run, kind):
+    assert owners(run(Fault(kind, "ab", 200))) == "a"
+
+
+def test_two_failed_nodes_are_tried_at_growing_intervals(run):
+    world = run(Fault("path failure", "ab", 1000))
+    moved_at = {state["association"]: at for at, state in reversed(world.services["a"].history) if at > 0}
+    times = sorted(at for association, at in moved_at.items() if not association.endswith("/0"))
+    intervals = [later - earlier for earlier, later in zip(times, times[1:])]
+    assert 4 <= len(times) <= 8
+    assert intervals[-1] > 2 * intervals[0]
+
+
+@pytest.mark.parametrize(
+    "faults",
+    [
+        (GRAY._replace(seconds=60), GRAY._replace(nodes="b", after=200)),
+        (Fault("internet outage", seconds=90), SWITCHOVER._replace(after=40), GRAY._replace(nodes="b", after=200)),
+        (SWITCHOVER, Fault("internet outage", seconds=40, after="AssociateAddress"), GRAY._replace(after=200)),
+    ],
+    ids=["an earlier failure", "a switchover in an outage", "an outage in a switchover"],
+)
+def test_a_record_of_a_path_failure_prevents_no_failover(run, faults):
+    world = run(*faults)
+    assert owners(world)[-1] != faults[-1].nodes
 
 
 # --- operators' changes
@@ -222,6 +255,12 @@ def test_without_a_read_the_last_known_routes_count(run, failure):
     world = run(BYPASS, lasting("DescribeRouteTables", failure, 150), CRASH, tables=2)
     assert routes(world) == [FOREIGN, "b"]
     assert downtime(world) < downtime(run(CRASH)) + 0.5
+
+
+@pytest.mark.parametrize("latency", [0.7, 1.0])
+def test_a_slow_read_does_not_overwrite_an_operators_route(run, latency):
+    slow = Fault("api", "ab", FOREVER, 150, latency=latency, action="DescribeRouteTables")
+    assert routes(run(slow, BYPASS, CRASH._replace(after=120), tables=2)) == [FOREIGN, "b"]
 
 
 @pytest.mark.parametrize("change", [Fault("operator frees address"), Fault("route to", "b")], ids=str)

@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 from tests.simulation import rules
-from tests.simulation.scenario import FOREVER, Fault
+from tests.simulation.scenario import FOREVER, NO_MARKS, Fault
 
 TOPOLOGIES = {"single-AZ": {}, "two AZs": {"services": "ab"}, "three AZs": {"nodes": "abc", "services": "abc"}}
 ROUTE_REFUSED = Fault("api", "b", 10, failure="refused", action="ReplaceRoute", once=True), Fault("crash")
@@ -13,8 +13,18 @@ ROUTE_REFUSED = Fault("api", "b", 10, failure="refused", action="ReplaceRoute", 
 INTERRUPTED_MOVES = {
     "a route is refused": (ROUTE_REFUSED, 4, rules.NO_NAT_ROUTE),
     "the standby dies after freeing the address": (
+        (
+            NO_MARKS,
+            Fault("pause", seconds=12),
+            Fault("nothing", after=6),
+            Fault("crash", "b", after="DisassociateAddress"),
+        ),
+        13,
+        rules.NO_NAT_UNASSOCIATED,
+    ),
+    "the standby dies after its first write": (
         (Fault("pause", seconds=5), Fault("crash", "b", after="DisassociateAddress")),
-        6,
+        8,
         rules.NO_NAT_UNASSOCIATED,
     ),
     "the standby takes over and dies": (

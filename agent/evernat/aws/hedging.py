@@ -29,7 +29,10 @@ LATENCY_FACTOR = 1.5  # a response is overdue after this multiple of the latest 
 LATENCY_VALID_SECONDS = 30.0  # an older measurement says nothing about the next call
 # The caller wakes up every POLL_SECONDS. If that takes PAUSED_SECONDS, the node was paused.
 POLL_SECONDS, PAUSED_SECONDS = 0.5, 2.5
-UNHEDGED_ACTIONS = ("DisassociateAddress",)  # the caller must probe the peer before each attempt
+
+
+class Unhedged(dict[str, str]):
+    """The parameters of a call that is sent only once, because the caller must probe the peer before each attempt."""
 
 
 class ApiHealth:
@@ -136,7 +139,7 @@ class HedgedEc2:
         first = latest = self._send(parameters, timeout, finished)
         now, winner = first.sent_at, None
         end, delay = now + timeout, min(self._health.overdue_after(self._min_delay), self._max_delay)
-        repeat_at = end if parameters["Action"] in UNHEDGED_ACTIONS else now + delay
+        repeat_at = end if isinstance(parameters, Unhedged) else now + delay
         problem = f"no answer from the EC2 endpoint within {timeout:.1f} s"
         while winner is None and now < end:
             if now >= repeat_at:

@@ -13,6 +13,7 @@ import http.client
 import os
 import socket
 import ssl
+import struct
 import threading
 import time
 from typing import TYPE_CHECKING, Callable, TypeVar
@@ -26,6 +27,7 @@ if TYPE_CHECKING:
 
 
 MAX_RESPONSE_BYTES = 1 << 20
+DISCARD_ON_CLOSE = struct.pack("ii", 1, 0)  # struct linger: on, for 0 s
 GATEWAY_ERRORS = (502, 503, 504)  # what a load balancer without a working backend returns
 THROTTLED = b"<Code>RequestLimitExceeded<"  # also has status 503, but applies to all of EC2's addresses
 
@@ -149,10 +151,14 @@ class HttpClient:
         self.close()
 
     def close(self) -> None:
-        """Abort the connection. Only shut the socket down: closing its reader would wait for a thread still reading."""
+        """Abort the connection. Only shut the socket down: closing its reader would wait for a thread still reading.
+
+        Without SO_LINGER, the kernel would retransmit an abandoned request for minutes, until the network recovers.
+        """
         connection, self._connection = self._connection, None
         if connection is not None and connection.sock is not None:
             with contextlib.suppress(OSError):
+                connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, DISCARD_ON_CLOSE)
                 connection.sock.shutdown(socket.SHUT_RDWR)
 
 

@@ -24,6 +24,8 @@ REPAIRS_ROUTES = "repairs-routes"  # `repair_drift` includes routes
 # See resources/eip/last_known.py.
 ASSOCIATIONS, ROUTES, UNROUTED, SKIPPED, STUCK = "associations", "routes", "unrouted", "skipped", "stuck"
 BYPASSED = "bypassed"
+# See resources/eip/late_writes.py. Content: the monotonic time until which the write may arrive.
+LATE_ASSOCIATION, LATE_DISASSOCIATION = "late-association", "late-disassociation"
 
 
 class Flag:

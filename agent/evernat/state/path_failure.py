@@ -2,9 +2,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Record that client traffic failed on this node, and has not worked here since.
 
-A standby cannot test the clients' path, because it lacks their egress IP. The record therefore keeps automatic
-switchovers away until traffic has passed again. It survives a reboot. It names the instance, so that a replacement
-does not inherit it from an AMI. `service_id` is the ID of the floating ENI or Elastic IP.
+A standby cannot test the clients' path, because it lacks their egress IP. The record therefore prevents a failback
+until traffic has passed again, and delays a failover from a peer whose path fails. It survives a reboot. It names the
+instance, so that a replacement does not inherit it from an AMI. `service_id` is the ID of the floating ENI or
+Elastic IP.
 """
 
 from __future__ import annotations

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, ClassVar
 
-from lab.benchmark.runs import FREEZE, POWER_CUT
+from lab.benchmark.runs import FREEZE, PARTITION, PATH_FAILURE, POWER_CUT
 from lab.hosts.host import Host
 from lab.hosts.wait import wait_until
 from lab.lab import Lab, LabError
@@ -23,7 +23,9 @@ from plugins.module_utils._traffic.waiting import recovery_timeout
 START_LIMIT = 30.0  # seconds for traffic to flow
 TAKEOVER_LIMIT = 240.0  # seconds until a contender counts as one that does not come back
 FREEZE_SECONDS = 20.0  # how long the holder's user space stands still
-WATCH_SECONDS = 10.0  # of the client's traffic after the end of a freeze, at least
+WATCH_SECONDS = 10.0  # of the client's traffic after a freeze or an isolation, at least
+# The faults that cut the holder off, each with what it loses and for how many seconds. EC2 stays reachable.
+ISOLATIONS = {PARTITION: ("ring", 20.0), PATH_FAILURE: ("internet", 90.0)}
 MEMORY_SAMPLES = 11  # in the window of the steady state, because a monitor comes and goes
 
 
@@ -62,7 +64,7 @@ class Contender(ABC):
         return self.lab.holder()
 
     def settle(self) -> None:  # noqa: B027 # most act at once or not at all
-        """After the end of a freeze: wait until the hosts have agreed on who has what."""
+        """After a freeze or an isolation: wait until the hosts have agreed on who has what."""
 
     def connections_loaded(self, flowing: float) -> float:
         """Wait until the new host has all connections, and return that time. It has forwarded since `flowing`."""
@@ -112,6 +114,14 @@ def _make(contender: Contender, fault: str, holder: str) -> float:
         lab.thaw(holder)
         _let_pass(moment + FREEZE_SECONDS + WATCH_SECONDS)
         contender.settle()
+    elif fault in ISOLATIONS:
+        partner, seconds = ISOLATIONS[fault]
+        moment = time.monotonic()
+        isolation = lab.fabric.isolate(holder, [partner])
+        _let_pass(moment + seconds)
+        lab.fabric.heal(isolation)
+        _let_pass(moment + seconds + WATCH_SECONDS)
+        contender.settle()
     else:
         moment = contender.switch_over()
         wait_until(
@@ -137,7 +147,7 @@ def _has_moved(contender: Contender, before: str) -> bool:
 
 
 def _let_pass(until: float) -> None:
-    """The length of a freeze is what is measured: no event ends it sooner."""
+    """The length of a fault is what is measured: no event ends it sooner."""
     time.sleep(max(0.0, until - time.monotonic()))
 
 

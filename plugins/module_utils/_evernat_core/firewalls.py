@@ -86,13 +86,15 @@ def acl_of(subnet_id: str, acls: Iterable[AwsObject]) -> AwsObject:
     return {}
 
 
-def acl_of_pair(subnet_id: str, acls: Iterable[AwsObject], clients: Sequence[str]) -> list[BlockedTraffic]:
+def acl_of_pair(
+    subnet_id: str, acls: Iterable[AwsObject], clients: Sequence[str], protocols: Sequence[str] = (TCP, UDP)
+) -> list[BlockedTraffic]:
     """Return the traffic that the network ACL of the cluster's subnet blocks. `clients` holds CIDRs."""
     acl = acl_of(subnet_id, acls)
     if not acl:
         return []
     name = _acl_name(acl, subnet_id)
-    found = [*_internet_gaps(acl, subnet_id, NAT_SOURCE_PORTS, "NAT uses the source ports 1024-65535")]
+    found = [*_internet_gaps(acl, subnet_id, NAT_SOURCE_PORTS, "NAT uses the source ports 1024-65535", protocols)]
     blocked_in = [cidr for cidr in clients if not _allows_clients(acl, cidr, egress=False, needed=EVERY_PORT)]
     if blocked_in:
         found.append(BlockedTraffic(f"{name} blocks inbound traffic from the clients {', '.join(blocked_in)}"))
@@ -112,11 +114,13 @@ def _acl_name(acl: AwsObject, subnet_id: str) -> str:
     return f"the network ACL {field(acl, 'NetworkAclId')} of {subnet_id}"
 
 
-def _internet_gaps(acl: AwsObject, subnet_id: str, needed: int, why: str) -> Iterator[BlockedTraffic]:
+def _internet_gaps(
+    acl: AwsObject, subnet_id: str, needed: int, why: str, checked: Sequence[str] = (TCP, UDP)
+) -> Iterator[BlockedTraffic]:
     """Yield blocked internet traffic. Replies are required only for protocols that are allowed out."""
     name = _acl_name(acl, subnet_id)
     missing: dict[int, list[str]] = {}
-    for protocol in (TCP, UDP):
+    for protocol in checked:
         outbound = [each for each in passing(acl, protocol) if each.out]
         if not outbound and protocol == TCP:
             yield BlockedTraffic(f"{name} blocks outbound TCP to the internet")

@@ -30,7 +30,7 @@ READ_ENI = "DescribeNetworkInterfaces"  # counts only if it reports the ENI as a
 CRITICAL_CALLS = {
     ("eni", "start"): READ_ENI,
     ("eni", "stop"): "DetachNetworkInterface",
-    ("eip", "start"): "DisassociateAddress",
+    ("eip", "start"): "AssociateAddress",
     ("eip", "migrate_from"): "AssociateAddress",
 }
 

@@ -136,8 +136,20 @@ class Facts(checker.Facts):
 
     def _target(self, event: Event) -> str:
         """Return the node that an association is for: the caller, unless it rolls a switchover back."""
-        nodes = {place["interface"]: host for host, place in self.about(event)["places"].items()}
+        return self.target_of(event, self.about(event))
+
+    def target_of(self, event: Event, service: dict[str, Any]) -> str:
+        """Return the node whose ENI a call names, or else the caller."""
+        nodes = {place["interface"]: host for host, place in service["places"].items()}
         return str(nodes.get(event["params"].get("NetworkInterfaceId"), event["host"]))
+
+    def reassociations(self, service: dict[str, Any], host: str) -> list[Span]:
+        """Return the durations of a node's calls that take the Elastic IP from its peer, even if they fail."""
+        wanted = {"AllocationId": service["allocation"], "AllowReassociation": "true"}
+        calls = (event for event in self.host_calls() if event["host"] == host)
+        return [
+            Span(each["t"], each["t"] + each["duration"]) for each in calls if wanted.items() <= each["params"].items()
+        ]
 
     def _was_routed(self, event: Event) -> bool:
         """Return whether the route had the call's target before the call and throughout it."""
@@ -288,7 +300,7 @@ def fair(facts: Facts) -> Iterator[str]:
 
 
 def routes(facts: Facts) -> Iterator[str]:
-    """I14: only the node that has the Elastic IP changes its routes."""
+    """I14: a route is pointed only at the node that has the Elastic IP, or that is just taking it in one call."""
     for event in facts.changes():
         if event["action"] not in ROUTES:
             continue
@@ -297,10 +309,10 @@ def routes(facts: Facts) -> Iterator[str]:
         told = f"{event['host']} changed the route of {table} at {facts.at(moment)}"
         if service is None:
             yield f"{told}, which is no service's"
-        elif not any(
-            span.start <= moment + event["duration"] and span.end >= moment - HELD
-            for span in facts.led(service["name"], event["host"])
-        ):
+            continue
+        target = facts.target_of(event, service)
+        spans = [*facts.led(service["name"], target), *facts.reassociations(service, target)]
+        if not any(span.start <= moment + event["duration"] and span.end >= moment - HELD for span in spans):
             yield f"{told}, and {service['name']} did not lead there"
 
 

@@ -18,9 +18,12 @@ import pytest
 from lab.aws import AwsSettings, Hooks, propagation
 from lab.aws.snapshot import Snapshot
 from lab.profiles import PROFILES
+from lab.vpc import namespaces
 from lab.vpc.fabric import SERVER_ADDRESSES, Fabric
 from tests.support.emulator.conformance import Account, account, refused
 from tests.support.lab.vpc_helpers import ELASTIC, HOST_A, HOST_B, NETWORK, Echo, ask, udp, with_pair
+
+SHARED_ADDRESS = "10.0.1.77"
 
 SHORT, LONG = 0.3, 2.0
 NEVER = 600.0  # longer than a test
@@ -161,19 +164,25 @@ def test_each_group_of_flows_moves_in_its_own_time_with_a_gap(monkeypatch: pytes
     assert not packets.take().propagating
     seen = {}
     for now in sorted(timers):
-        seen[now - 100] = "".join(private or "-" for private in packets.take().propagating.get(ELASTIC, ()))
+        seen[now - 100] = "".join(place[1] if place else "-" for place in packets.take().propagating.get(ELASTIC, ()))
     assert seen == {1: "-aaa", 3: "--aa", 4: "b-aa", 5: "b--a", 6: "bb-a", 7: "bb--", 8: "bbb-", 10: ""}
 
 
 @pytest.mark.root
-def test_a_propagating_address_carries_each_flow_through_one_host_or_none() -> None:
-    old, new, server = HOST_A.private_ips[0], HOST_B.private_ips[0], SERVER_ADDRESSES[0]
-    public, ports = HOST_B.public_ips[0][1], range(40000, 40064, 2)
-    moved = NETWORK.with_interface(replace(HOST_A, public_ips=()))
+@pytest.mark.parametrize(
+    "shared", ["", SHARED_ADDRESS], ids=["between two private addresses", "with its private address"]
+)
+def test_a_propagating_address_carries_each_flow_through_one_host_or_none(shared: str) -> None:
+    old, new = ((host.id, shared or host.private_ips[0]) for host in (HOST_A, HOST_B))
+    server, public, ports = SERVER_ADDRESSES[0], HOST_B.public_ips[0][1], range(40000, 40064, 2)
+    moved = NETWORK.with_interface(replace(HOST_A, public_ips=(), source_dest_check=False))
+    if shared:
+        private_ips = (*HOST_B.private_ips, shared)
+        moved = moved.with_interface(replace(HOST_B, private_ips=private_ips, public_ips=((shared, public),)))
 
     def answered(host: str) -> set[int]:
         with contextlib.ExitStack() as stack:
-            flows = [stack.enter_context(udp(fabric.namespace(host), port=port)) for port in ports]
+            flows = [stack.enter_context(udp(fabric.namespace(host), shared, port=port)) for port in ports]
             for flow in flows:
                 flow.sendto(b"?", (server, 7))
             ask(fabric.namespace("client"), server)  # the server responds in order
@@ -181,6 +190,8 @@ def test_a_propagating_address_carries_each_flow_through_one_host_or_none() -> N
 
     with Fabric(f"propagation{os.getpid()}") as fabric, Echo(fabric.internet_netns, server) as echo:
         with_pair(fabric)
+        for host in "ab" if shared else "":
+            namespaces.ip(fabric.namespace(host), [f"address add {shared}/32 dev lo"])
         fabric.apply(replace(moved, propagating=((public, (new, None, old, old)),)))
         late, early = answered("a"), answered("b")
         assert late

@@ -18,7 +18,7 @@ from evernat.resources.eip.agent import AGENT
 from evernat.resources.eip.association import Association
 from evernat.resources.eip.routes import Route as ClientRoute
 from evernat.resources.eip.switchover_mover import SwitchoverMover
-from evernat.state.flags import UNCLAIMED, Flag
+from evernat.state.flags import UNCLAIMED, UNRENEWED, Flag
 from evernat.util.deadline import Deadline
 from tests.support.node.fixtures import Recorder
 from tests.support.virtual_time import VirtualClock
@@ -96,6 +96,11 @@ class FakeEc2:
         self.place, self.association = (interface_id, private_ip, ME), "eipassoc-new"
         return self.association
 
+    def reassociate(self, interface_id: str, private_ip: str, timeout: float) -> str:
+        self._called("reassociate", timeout)
+        self.place, self.association = (interface_id, private_ip, ME), "eipassoc-new"
+        return self.association
+
     def read_routes(self, tables, timeout):
         return self.targets
 
@@ -121,7 +126,8 @@ class FakeEc2:
 
 
 class Bench:
-    def __init__(self, log: Recorder, holder: str, answers: bool = False) -> None:
+    def __init__(self, log: Recorder, holder: str, answers: bool = False, swaps: bool = False) -> None:
+        """With `swaps`, no read can be proven fresh, so a failover uses the compare-and-swap."""
         self.ec2, self.clock, self.log = FakeEc2(holder), VirtualClock(), log
         environ = {f"OCF_RESKEY_{name}": value for name, value in PARAMETERS.items()}
         tools: Any = SimpleNamespace(
@@ -132,6 +138,7 @@ class Bench:
         self.deps = tools
         call = ocf.Call("start", environ, AGENT.settings_of(environ), Deadline(60), log)  # type: ignore[arg-type]
         Flag(EIP, UNCLAIMED).set()  # as the watcher does before it allows a failover
+        Flag(EIP, UNRENEWED).set_if(swaps)
         self.service = SwitchoverMover(call, tools)
 
     def take(self, fenced: bool = False) -> Any:

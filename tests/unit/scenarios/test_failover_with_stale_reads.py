@@ -71,7 +71,7 @@ def start_on(host: str, ec2: Any, time: VirtualClock, log: Recorder, answers: bo
         answers=lambda: answers,
         instance_id=lambda timeout: host,
     )
-    call: Any = SimpleNamespace(settings=settings_of(host), action="start", log=log)
+    call: Any = SimpleNamespace(settings=settings_of(host), action="start", log=log, deadline=Deadline(60, time.now))
     return SwitchoverMover(call, deps)
 
 
@@ -107,7 +107,7 @@ def test_the_watchers_read_is_not_repeated(time: VirtualClock, log: Recorder, mo
     Flag(EIP, UNCLAIMED).set()  # as Claims does after that reading
     ec2.calls.clear()
     start_on(B, ec2, time, log).take(False, Deadline(60, time.now))
-    assert ec2.calls == ["DescribeAddresses", "DisassociateAddress", "AssociateAddress", "ReplaceRoute"]
+    assert ec2.calls == ["DescribeAddresses", "AssociateAddress", "ReplaceRoute"]
 
 
 @AGES

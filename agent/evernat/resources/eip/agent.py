@@ -82,9 +82,8 @@ AGENT = Agent(
     shortdesc="Moves an AWS Elastic IP and its clients' default routes to the active node",
     longdesc="""Keeps an Elastic IP, and the default routes of its clients' route tables, on exactly one node of a
 cluster. The nodes may be in two Availability Zones, each with its own network interface. The association in EC2 decides
-which node has the Elastic IP. The agent removes only the association that it has read, associates only a free Elastic
-IP, and writes routes only while it holds the association. It never takes the Elastic IP from a node that still answers
-pings or has claimed it with a tag. A monitor checks only the local node and does not call AWS.""",
+which node has the Elastic IP, and the routes follow it. The agent never takes the Elastic IP from a node that still
+answers pings or has claimed it with a tag. A monitor checks only the local node and does not call AWS.""",
     settings=Settings,
     actions=[
         Action("start", 180, start),

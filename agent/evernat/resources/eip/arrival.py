@@ -9,6 +9,7 @@ target.
 
 from __future__ import annotations
 
+import math
 import time
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -30,6 +31,7 @@ CLIENT_BLOCKED = " client-blocked"  # follows the URL if the source's simulated 
 MIN_PROPAGATION_SECONDS, MAX_PROPAGATION_SECONDS = 3.0, 30.0
 SILENT_SECONDS = 20.0  # the limit if no connection succeeds. It is shorter, because clients may have no NAT meanwhile.
 UNOBSERVED_SECONDS = 15.0  # the wait without a server
+RETURN_SECONDS = 6.0  # after a rollback, the address has left once no connection has succeeded for this long
 # A move may reach one flow after another, so this many connections in a row must succeed.
 REQUIRED_SUCCESSES = 10
 POLL_INTERVAL = 0.2  # seconds between test connections
@@ -72,6 +74,18 @@ def decide(tally: Tally, has_server: bool, seconds_waited: float, seconds_left: 
     return TESTING if tally.streak or seconds_waited < limit else TIMED_OUT  # a streak may run past the limit
 
 
+def may_have_traffic(since_move: float, since_rollback: float, since_success: float) -> bool:
+    """Return whether traffic may still reach the target of a switchover that was rolled back. No I/O.
+
+    The arguments are in seconds. `since_success` is infinite if no test connection has succeeded.
+    """
+    if since_rollback >= MAX_PROPAGATION_SECONDS:
+        return False
+    if since_success == math.inf and since_move < MAX_PROPAGATION_SECONDS:  # the move may have yet to take effect
+        return True
+    return min(since_rollback, since_success) < RETURN_SECONDS
+
+
 def choose_server(settings: Settings) -> str:
     """Return the URL of a public server that responds to this node's NAT address, or NO_SERVER."""
     ec2_url = ec2_endpoint(settings.endpoint, settings.region)
@@ -95,6 +109,7 @@ class Arrival:
         self._settings = settings
         self._url = choice.removesuffix(CLIENT_BLOCKED) or ec2_endpoint(settings.endpoint, settings.region)
         self._is_source_blocked = choice.endswith(CLIENT_BLOCKED)
+        self._connected_at = -math.inf
 
     def connects(self) -> bool:
         """Return whether a connection proves that this node has the Elastic IP."""
@@ -118,10 +133,20 @@ class Arrival:
         failed = f"{tally.attempts - tally.successes} of {tally.attempts} test connections"
         return f"the traffic did not arrive within {until.spent():.0f} s: {failed} to {address_of(self._url)[0]} failed"
 
+    def wait_until_gone(self, since_move: float, until: Deadline) -> None:
+        """Wait until a rollback has taken effect, which takes as long as the move did."""
+        while until.left() > 0 and may_have_traffic(
+            since_move + until.spent(), until.spent(), time.monotonic() - self._connected_at
+        ):
+            self._connect()
+            time.sleep(POLL_INTERVAL)
+
     def _connect(self) -> Server | None:
         server = None if self.remark else public_server.connect(self._url, self._settings.private_ip, CONNECT_SECONDS)
         if server and not server.is_public:  # a VPC endpoint responds without the Elastic IP
             self.remark = UNVERIFIED
+        elif server:
+            self._connected_at = time.monotonic()
         return None if self.remark else server
 
     def _reach_fallback(self) -> Server | None:

@@ -71,7 +71,7 @@ class Association:
 
 
 def associate(allocation_id: str, interface_id: str, private_ip: str, from_other: bool = False) -> Mapping[str, str]:
-    """Build an AssociateAddress call. It takes only a free address, unless `from_other` is set for a switchover."""
+    """Build an AssociateAddress call. It takes only a free address, unless `from_other` is set."""
     return {
         "Action": "AssociateAddress",
         "AllocationId": allocation_id,

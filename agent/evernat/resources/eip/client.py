@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Callable, TypeVar
 from _evernat_core.api import ApiError, MonotonicClock, backoff, retry_api_call
 from evernat.aws import responses
 from evernat.aws.filters import filtered_call
+from evernat.aws.hedging import Unhedged
 from evernat.resources.eip import claim_tags, routes
 from evernat.resources.eip.association import Association, associate
 from evernat.resources.eip.last_known import LastKnown
@@ -189,13 +190,20 @@ class Client:
         return targets
 
     def disassociate(self, association_id: str, timeout: float) -> None:
-        self.ec2.ask({"Action": "DisassociateAddress", "AssociationId": association_id}, timeout)
+        self.ec2.ask(Unhedged(Action="DisassociateAddress", AssociationId=association_id), timeout)
 
     def associate(self, interface_id: str, private_ip: str, timeout: float, from_other: bool = False) -> str:
         """Associate the Elastic IP if it is free or `from_other` is set. Return the association ID."""
-        response = self.ec2.ask(associate(self.allocation_id, interface_id, private_ip, from_other), timeout)
-        association_id = responses.required(response, "associationId")
-        self._last_known.add_association(association_id, interface_id, private_ip)
+        return self._associate(associate(self.allocation_id, interface_id, private_ip, from_other), timeout)
+
+    def reassociate(self, interface_id: str, private_ip: str, timeout: float) -> str:
+        """Take the Elastic IP from wherever it is, with a request that is sent only once. Return the association ID."""
+        call = Unhedged(associate(self.allocation_id, interface_id, private_ip, from_other=True))
+        return self._associate(call, timeout)
+
+    def _associate(self, call: Mapping[str, str], timeout: float) -> str:
+        association_id = responses.required(self.ec2.ask(call, timeout), "associationId")
+        self._last_known.add_association(association_id, call["NetworkInterfaceId"], call["PrivateIpAddress"])
         return association_id
 
     def put_route(self, route: Route, interface_id: str, timeout: float) -> None:

@@ -36,7 +36,6 @@ ROLLBACK_SECONDS = 10.0  # the part of the action's timeout left for a rollback
 RESERVE_SECONDS = MAX_PROPAGATION_SECONDS + ROLLBACK_SECONDS  # and for the wait before it
 # After a rollback, the source's watcher needs this long to confirm its Elastic IP. Until then Pacemaker would stop it.
 SOURCE_CHECK_SECONDS = 3.0
-RETURN_SECONDS = 6.0  # time for a rollback to take effect
 LOCK_SECONDS = 5.0  # the longest wait for another action on this resource
 CALL_SECONDS = 2.0  # timeout of an EC2 call
 
@@ -156,16 +155,16 @@ def _wait_for_effect(call: Call, mover: SwitchoverMover, arrival: Arrival) -> fl
     if problem and mover.roll_back(lambda: not arrival.connects(), rollback):
         if no_traffic:
             attributes.publish(call, OUTAGE, f"{until.spent():.0f}")
-        _wait_for_source(call)
+        _wait_for_source(call, arrival, until.spent())
         raise Failure(problem)
     _report(call, REFUSAL, problem)
     _report(call, REMARK, _remark(arrival.remark, mover.routes.foreign))
     return until.spent()
 
 
-def _wait_for_source(call: Call) -> None:
+def _wait_for_source(call: Call, arrival: Arrival, since_move: float) -> None:
     """Forward until a rollback has taken effect. Then stop, which makes the source's watcher check the Elastic IP."""
-    time.sleep(min(RETURN_SECONDS, call.deadline.left() / 2))
+    arrival.wait_until_gone(since_move, call.deadline.part(call.deadline.left() / 2))
     netconfig.tear_down(call.settings.link_config())
     time.sleep(min(SOURCE_CHECK_SECONDS, call.deadline.left() / 2))
 

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from evernat.kernel import netconfig
 from evernat.pacemaker.names import HOLDER
+from evernat.pacemaker.ocf import Failure
 from evernat.resources.eip import attributes, claim_tags
 from evernat.resources.eip.association import FOREIGN
 from evernat.resources.eip.client import CALL_SECONDS
@@ -37,6 +38,7 @@ if TYPE_CHECKING:
 INSTANCE_ID_SECONDS = 20.0  # timeout for reading the instance ID
 LINK_SECONDS = 5.0  # timeout for the network device to appear; short, because the ENI is attached at boot
 RESUME_SECONDS = 1.0  # the last holder waits this long for EC2, and then starts regardless
+UNDO_SECONDS = 15.0  # the time limit for returning the routes after a failure
 NAT64_SECONDS = 2.0  # the longest wait for the NAT64 routes, which keeps the watcher from completing the move
 
 
@@ -104,7 +106,11 @@ class EipMover(Mover):
 
     def take(self, fenced: bool, until: Deadline) -> Outcome:
         self._find_own_id(until.part(INSTANCE_ID_SECONDS))
-        seen = retry_refused(lambda: self._takeover.run(fenced, until), self.failed, self.log, self._deps.clock)
+        try:
+            seen = retry_refused(lambda: self._takeover.run(fenced, until), self.failed, self.log, self._deps.clock)
+        except Failure:
+            self.routes.early.undo(self._call.deadline.part(UNDO_SECONDS))
+            raise
         return self._finish(seen, until, takes_foreign=self._is_first_deployment(until))
 
     def _is_first_deployment(self, until: Deadline) -> bool:

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Move the clients' default and NAT64 routes along with the Elastic IP, for mover.py.
 
-The routes are read while the Elastic IP moves. If that read is late, their last known state counts. IPv4 never waits
-for the NAT64 routes. After a failover, the watcher completes whatever fails here.
+The routes are read before the Elastic IP has moved. If that read is late, their last known state counts. IPv4 never
+waits for the NAT64 routes. After a failover, the watcher completes whatever fails here.
 """
 
 from __future__ import annotations
@@ -17,8 +17,9 @@ from typing import TYPE_CHECKING
 from _evernat_core.api import ApiError, retry_api_call
 from evernat.resources.eip import routes
 from evernat.resources.eip.client import CALL_SECONDS, ROUTE_SECONDS, retry_delay
+from evernat.resources.eip.early_routes import EarlyRoutes
 from evernat.resources.eip.last_known import LastKnown
-from evernat.resources.eip.routes import NAT64_PREFIX, Route, Target
+from evernat.resources.eip.routes import DEFAULT_ROUTE_CIDR, NAT64_PREFIX, Route, Target
 from evernat.state import cutover, nat64
 from evernat.state.flags import PEER_ENI, REPAIRS_ROUTES, Flag
 
@@ -46,6 +47,7 @@ class RouteMover:
     def __init__(self, settings: Settings, deps: Dependencies, log: Callable[..., None]) -> None:
         self.foreign: list[str] = []
         self.unwritten: dict[Route, str] = {}
+        self.early = EarlyRoutes(settings, deps, log)
         self._settings = settings
         self._deps = deps
         self._log = log
@@ -73,14 +75,23 @@ class RouteMover:
             self._reader = threading.Thread(target=self._read_separately, daemon=True)
             self._reader.start()
 
+    def write_early(self, peer_id: str) -> None:
+        """Begin to take the default routes that lead to the peer's ENI, unless their read is late."""
+
+        def find() -> list[Route]:
+            self._wait_for_read()
+            tables = [table for table in self._tables if table not in cutover.pending()]
+            return routes.leading_to(self._targets or {}, tables, DEFAULT_ROUTE_CIDR, [peer_id])
+
+        self.early.begin(find, peer_id)
+
     def select(self, peer_id: str, takes_foreign: bool = False) -> list[Route]:
         """Return the routes to move, including those that appear to be here already: the read may be stale.
 
         peer_id: the peer's ENI, if the association shows it.
         """
-        if self._reader is not None:
-            left = self._read_began + self._deps.api_health.overdue_after(READ_SECONDS) - self._now()
-            self._reader.join(max(0.0, min(left, READ_SECONDS)))
+        self.early.wait_until_sent()
+        self._wait_for_read()
         settings, pending, is_bypassed = self._settings, cutover.pending(), self._last_known.is_bypassed()
         if is_bypassed and self._targets is None:
             return []  # the last known state may predate the bypass; the watcher moves what still leads to the peer
@@ -120,6 +131,11 @@ class RouteMover:
             self._last_known.set_unrouted([*self.unwritten] if is_here else [])
             self._last_known.set_skipped(map(Route, self.foreign) if is_here else [])
 
+    def _wait_for_read(self) -> None:
+        if self._reader is not None:
+            left = self._read_began + self._deps.api_health.overdue_after(READ_SECONDS) - self._now()
+            self._reader.join(max(0.0, min(left, READ_SECONDS)))
+
     def _read_separately(self) -> None:
         try:
             self.read(self._deps.connect_separately(), CALL_SECONDS)
@@ -128,6 +144,9 @@ class RouteMover:
 
     def _put(self, route: Route, interface_id: str, held_at: float, until: Deadline) -> None:
         unwritten = self.unwritten
+        if self.early.has_written(route, until.left()):
+            del unwritten[route]
+            return
         client = self._deps.connect_separately() if route.is_nat64 else self._deps.elastic_ip
 
         def put() -> None:

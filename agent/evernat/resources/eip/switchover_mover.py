@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING, Callable, TypeVar
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError, retry_api_call
 from _evernat_core.eni_move import MoveError
 from evernat.pacemaker.ocf import Failure
-from evernat.resources.eip import routes
-from evernat.resources.eip.association import OUTSIDE_CLUSTER_MESSAGE, Association
+from evernat.resources.eip import late_writes, routes
+from evernat.resources.eip.association import HERE, OUTSIDE_CLUSTER_MESSAGE, Association
 from evernat.resources.eip.client import CALL_SECONDS, retry_delay
 from evernat.resources.eip.confirmation import Confirmation
 from evernat.resources.eip.last_known import LastKnown
@@ -69,7 +69,12 @@ class SwitchoverMover(EipMover):
 
     def switch_over(self, has_arrived: Callable[[], bool], until: Deadline) -> Outcome:
         """Move the Elastic IP in one call, so that it is never unassociated, and then the routes."""
-        self._reassociate(self._settings.interface_id, self._settings.private_ip, has_arrived, until)
+        lost_before = self._deps.api_health.lost
+        try:
+            self._reassociate(self._settings.interface_id, self._settings.private_ip, has_arrived, until)
+        finally:
+            if self._deps.api_health.lost > lost_before:
+                late_writes.record(self._settings.allocation_id, HERE)
         self._confirmation.record_move(self._source)
         self._checked_at = self._running_at = self._now()
         return self._finish(self._source, until)

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Decide each step with which a failover takes the Elastic IP. No I/O: takeover_loop.py makes the calls.
 
-A node reads the association, checks that the peer is not active, and writes. After an error, it begins with another
+A node reads the association, checks that the peer is not active, and writes. If the read is proven fresh, one
+call moves the address. Otherwise two calls do, as a compare-and-swap. After an error, the node begins with another
 read. docs/development/protocol.md has the reasons for the rules.
 """
 
@@ -28,12 +29,13 @@ READ_FRESH = "read fresh"  # write a mark, and read until it appears
 READ_WITHOUT_MARK = "read without a mark"  # a plain read, because the mark has failed
 PING = "ping"  # ask whether the peer is active
 CHECK_MEMBERSHIP = "check membership"  # ask whether the peer has been a cluster member during this start
+REASSOCIATE = "reassociate"  # take the Elastic IP from wherever it is
 DISASSOCIATE = "disassociate"  # remove only the association that was read
 ASSOCIATE = "associate"  # fails unless the Elastic IP is free
 CONFIRM = "confirm"  # check by a write that the Elastic IP is here
 DONE = "done"
 FAILED = "failed"
-AFTER_READS = (PING, CHECK_MEMBERSHIP, DISASSOCIATE, ASSOCIATE, CONFIRM)
+AFTER_READS = (PING, CHECK_MEMBERSHIP, REASSOCIATE, DISASSOCIATE, ASSOCIATE, CONFIRM)
 
 # The peer's state when the start began.
 SILENT = "silent"  # it does not reply at all
@@ -87,6 +89,7 @@ class State(NamedTuple):
     reads: str = BEFORE_ERRORS
     first: Association | None = None  # the first read that counted. No other association is ever replaced.
     last_id: str = ""  # the association ID of the last read that counted
+    method: str = ""  # REASSOCIATE or DISASSOCIATE, once one of them was tried
     restarts: int = 0  # how often an error has led to another read
     retries: int = 0  # of the current write
     earlier_error: ApiError | None = None  # of the previous step, if the current one decides whether it matters
@@ -207,8 +210,13 @@ def _check_claim(state: State, view: View, delay: float = 0.0) -> State:
 
 def _displace(state: State, view: View, delay: float = 0.0) -> State:
     if view.reading.age > READ_VALID_SECONDS:
-        return _associate(state)
-    return _go(state, DISASSOCIATE, delay)
+        return _restart(state, view, ApiError("Timeout", "the association was read too long ago"))
+    is_fresh = view.reading.is_marked and state.reads != STALE
+    if state.method == REASSOCIATE and not is_fresh:
+        # Renew the expired mark. The compare-and-swap could free the address, and then fail to take it in the same way.
+        return _read_fresh(state._replace(method=""), view, delay)
+    method = REASSOCIATE if is_fresh and state.method != DISASSOCIATE else DISASSOCIATE
+    return _go(state._replace(method=method), method, delay)
 
 
 def _associate(state: State, denial: ApiError | None = None) -> State:
@@ -221,20 +229,32 @@ def _associate(state: State, denial: ApiError | None = None) -> State:
 def _after_error(state: State, view: View, error: ApiError) -> State:
     if state.step == READ_FRESH:
         return _go(state._replace(earlier_error=error), READ_WITHOUT_MARK)
+    if state.step == REASSOCIATE:
+        return _after_failed_reassociation(state, view, error)
     if state.step == DISASSOCIATE:
-        return _after_failed_displacement(state, view, error)
+        return _after_failed_disassociation(state, view, error)
     if state.step == ASSOCIATE:
         return _after_failed_association(state, view, error)
     return _restart(state, view, error)
 
 
-def _after_failed_displacement(state: State, view: View, error: ApiError) -> State:
+def _after_failed_reassociation(state: State, view: View, error: ApiError) -> State:
+    if error.stale:  # EC2 objects to the peer's association or instance, so that association must end first
+        return _restart(state._replace(method=DISASSOCIATE), view, error)
+    return _displace_again(state, view, error)
+
+
+def _after_failed_disassociation(state: State, view: View, error: ApiError) -> State:
     # The association may be gone already, and EC2 may then deny the call. The next one fails if it is not.
     if error.code == UNAUTHORIZED_CODE:
         return _associate(state, denial=error)
     if error.lost or error.stale:
         return _associate(state)
-    # A busy EC2 has changed nothing. While it rejects most calls, a read before each write would take the longest.
+    return _displace_again(state, view, error)
+
+
+def _displace_again(state: State, view: View, error: ApiError) -> State:
+    """Repeat a write that a busy EC2 has rejected. A read before each attempt would take the longest."""
     if error.busy and (view.is_fenced or state.reads != BEFORE_ERRORS):
         delay = view.backoff(state.retries + 1)
         if delay < min(READ_VALID_SECONDS - view.reading.age, view.seconds_left):

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import random
 import time
 from functools import partial
@@ -11,8 +12,8 @@ from typing import TYPE_CHECKING
 
 from _evernat_core.api import ApiError
 from evernat.aws.responses import STALE_SECONDS
-from evernat.resources.eip import claim_tags, takeover
-from evernat.resources.eip.association import Association
+from evernat.resources.eip import claim_tags, late_writes, takeover
+from evernat.resources.eip.association import HERE, UNASSOCIATED, Association
 from evernat.resources.eip.client import CALL_SECONDS, retry_delay
 from evernat.resources.eip.renewals import Renewals
 from evernat.resources.eip.takeover import Reading, State, View
@@ -20,6 +21,8 @@ from evernat.state import failed_starts
 from evernat.state.flags import PEER_UP, UNCLAIMED, UNRENEWED, Flag
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
+
     from evernat.resources.eip.dependencies import Dependencies
     from evernat.resources.eip.mover import EipMover
     from evernat.resources.eip.settings import Settings
@@ -138,6 +141,7 @@ class TakeoverLoop:
     def _perform(self, state: State, until: Deadline) -> None:
         """Carry out a step. Raise ApiError."""
         timeout = min(CALL_SECONDS, until.left())
+        displace_timeout = min(timeout, self._deps.api_health.overdue_after(DISPLACE_SECONDS))
         if state.step in (takeover.READ, takeover.READ_WITHOUT_MARK):
             self._read(timeout)
         elif state.step == takeover.READ_FRESH:
@@ -146,8 +150,10 @@ class TakeoverLoop:
             self._has_found_peer = self._deps.answers()
         elif state.step == takeover.CHECK_MEMBERSHIP:
             self._has_found_peer = self._peer.is_member()
+        elif state.step == takeover.REASSOCIATE:
+            self._reassociate(displace_timeout)
         elif state.step == takeover.DISASSOCIATE:
-            self._disassociate(min(timeout, self._deps.api_health.overdue_after(DISPLACE_SECONDS)))
+            self._disassociate(displace_timeout)
         elif state.step == takeover.ASSOCIATE:
             self._associate(timeout, is_retry=state.retries > 0)
         else:
@@ -167,13 +173,32 @@ class TakeoverLoop:
             self._seen = self._mover.read_fresh(attempt, unmarked_wait)
         self._read_at = self._deps.clock.now()
 
+    def _reassociate(self, timeout: float) -> None:
+        interface_id, private_ip = self._address
+        is_from_peer = self._seen.private_ip == self._settings.peer_ip
+        if is_from_peer and not (self._mover.failed or self._deps.api_health.errors):  # else the call may well fail
+            self._mover.routes.write_early(self._seen.interface_id)
+        self._log_displacement(step="associate", interface=interface_id, address=private_ip)
+        with self._mover.timing("associate"), self._recording_late_write(HERE):
+            self._client.reassociate(interface_id, private_ip, timeout)
+
     def _disassociate(self, timeout: float) -> None:
+        self._log_displacement(step="disassociate")
+        with self._mover.timing("disassociate"), self._recording_late_write(UNASSOCIATED):
+            self._client.disassociate(self._seen.association_id, timeout)
+
+    def _log_displacement(self, **fields: str) -> None:
         seen = self._seen
-        self._mover.log(
-            "notice", step="disassociate", association=seen.association_id, previous=seen.instance_id or None
-        )
-        with self._mover.timing("disassociate"):
-            self._client.disassociate(seen.association_id, timeout)
+        self._mover.log("notice", **fields, association=seen.association_id, previous=seen.instance_id or None)
+
+    @contextlib.contextmanager
+    def _recording_late_write(self, location: str) -> Iterator[None]:
+        try:
+            yield
+        except ApiError as error:
+            if error.lost:
+                late_writes.record(self._settings.allocation_id, location)
+            raise
 
     def _associate(self, timeout: float, is_retry: bool) -> None:
         interface_id, private_ip = self._address

@@ -8,12 +8,13 @@ completed is an objection.
 
 from __future__ import annotations
 
+import ipaddress
 import time
 
 from _evernat_core import firewalls, routes
 from _evernat_core.api import ApiError
 from evernat.aws import own_interface, public_server, resolver, session, vpc
-from evernat.aws.endpoint import ec2_endpoint
+from evernat.aws.endpoint import FALLBACK_URL, address_of, ec2_endpoint
 from evernat.aws.imds import Metadata, find_instance_id
 from evernat.egress import condition
 from evernat.kernel import netconfig
@@ -39,13 +40,16 @@ EC2_SECONDS = 60.0  # for up to 11 calls
 NOT_OURS = "the Elastic IP is not associated with the cluster"
 
 
-def objection(name: str, service: Service, settings: Settings) -> str:
-    """Return why this node, `name`, should not take over, or "" if it should."""
+def objection(name: str, service: Service, settings: Settings, is_traced: bool = True) -> str:
+    """Return why this node, `name`, should not take over, or "" if it should.
+
+    is_traced: the peer's only evidence is a failed trace, as opposed to `path_targets` that no longer respond.
+    """
     if cutover.pending():
         return "a cutover is in progress"
     if condition.is_stalled():
         return "its egress filter is down"
-    return _in_pacemaker(name, service) or _on_path(settings) or _in_ec2(settings)
+    return _in_pacemaker(name, service) or _on_path(settings) or _in_ec2(settings, is_traced)
 
 
 def _in_pacemaker(name: str, service: Service) -> str:
@@ -67,9 +71,8 @@ def _on_path(settings: Settings) -> str:
         return "its own clients get no replies"
     if settings.path_targets:
         return ""  # the caller has just probed them
-    primary = netconfig.read_primary(settings.mac_address)
-    source = primary.ip if primary else ""
-    server = public_server.find(ec2_endpoint(settings.endpoint, settings.region), source, FIRST_CONNECT_SECONDS)
+    source = _primary_address(settings)
+    server = _find_server(settings, source)
     if server is None:  # a trace that has passed is evidence for a node without a public address
         return "" if traces else "it does not reach the internet from its primary address"
     try:
@@ -81,7 +84,16 @@ def _on_path(settings: Settings) -> str:
     return ""
 
 
-def _in_ec2(settings: Settings) -> str:
+def _primary_address(settings: Settings) -> str:
+    primary = netconfig.read_primary(settings.mac_address)
+    return primary.ip if primary else ""
+
+
+def _find_server(settings: Settings, source: str) -> public_server.Server | None:
+    return public_server.find(ec2_endpoint(settings.endpoint, settings.region), source, FIRST_CONNECT_SECONDS)
+
+
+def _in_ec2(settings: Settings, is_traced: bool) -> str:
     deadline, metadata = Deadline(EC2_SECONDS), Metadata()
     client = session.ec2_client(settings.region, settings.endpoint, metadata)
     reader = vpc.Reader(client, deadline.left)  # skips the reads that a cluster without the drift check may not make
@@ -89,7 +101,7 @@ def _in_ec2(settings: Settings) -> str:
         with vpc.reject_malformed():
             wanted = {"network-interface-id": [settings.interface_id or ""], "mac-address": [settings.mac_address]}
             found = reader.read("DescribeNetworkInterfaces", wanted)
-            if found and (reason := _in_vpc(settings, reader, found[0])):
+            if found and (reason := _in_vpc(settings, reader, found[0], is_traced)):
                 return reason
         if settings.peer_ip:
             return _with_elastic_ip(settings, client, found, deadline)
@@ -102,7 +114,7 @@ def _in_ec2(settings: Settings) -> str:
     return ""
 
 
-def _in_vpc(settings: Settings, reader: vpc.Reader, own: AwsObject) -> str:
+def _in_vpc(settings: Settings, reader: vpc.Reader, own: AwsObject, is_traced: bool) -> str:
     """Find a bypass, or a fault that also affects `own`: the ENI that would carry the clients after the failover."""
     if own["SourceDestCheck"] == "true":
         return f"{settings.interface_id} has its source/destination check on"
@@ -115,9 +127,25 @@ def _in_vpc(settings: Settings, reader: vpc.Reader, own: AwsObject) -> str:
     if targets and not targets & {settings.interface_id, settings.peer_interface_id}:
         return "no client route leads to the cluster"
     groups = reader.read("DescribeSecurityGroups", {"group-id": [each["GroupId"] for each in own.get("Groups") or ()]})
-    gaps = firewalls.acl_of_pair(own["SubnetId"], reader.read("DescribeNetworkAcls", in_vpc), ())
+    # The peer has tested only TCP, so a gap for UDP does not explain its failure.
+    gaps = firewalls.acl_of_pair(own["SubnetId"], reader.read("DescribeNetworkAcls", in_vpc), (), (firewalls.TCP,))
     gaps += firewalls.groups_of_interface(groups, ()) if groups else []
-    return "; ".join(gap.text for gap in gaps if gap.cuts_off)
+    if reason := "; ".join(gap.text for gap in gaps if gap.cuts_off):
+        return reason
+    if is_traced and _block_trace(settings, groups):
+        return "the security groups of its ENI block the server that evernat trace tests, so a failure proves nothing"
+    return ""
+
+
+def _block_trace(settings: Settings, groups: list[AwsObject]) -> bool:
+    """Return whether the groups' outbound rules leave out AWS's public servers, as if they allow only partners."""
+    ports = [address_of(url)[1] for url in (ec2_endpoint(settings.endpoint, settings.region), FALLBACK_URL)]
+    outbound = firewalls.rules(groups, egress=True)
+    allowed = [rule.cidr for rule in outbound if rule.lets(firewalls.TCP) and any(rule.ports >> n & 1 for n in ports)]
+    if not outbound or any(cidr is None or cidr.prefixlen == 0 for cidr in allowed):  # None may be a prefix list
+        return False
+    server = _find_server(settings, _primary_address(settings))
+    return server is None or not any(cidr and ipaddress.ip_address(server.address) in cidr for cidr in allowed)
 
 
 def _with_elastic_ip(settings: Settings, client: Ec2, known: list[AwsObject], deadline: Deadline) -> str:

@@ -2,11 +2,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Use EC2 as a witness to decide which node keeps an Elastic IP. This module connects the parts of the protocol:
 
-contact.py       detects that the nodes have lost contact
-claim_writer.py  then renews a lease on the active node. The lease is a tag on the Elastic IP, called the "claim".
-claim_reader.py  keeps the standby from taking over while the claim is valid
-reconciler.py    checks which node has the Elastic IP, and completes interrupted moves
-ownership.py     records the result. A node that has lost the Elastic IP stops NAT.
+contact.py           detects that the nodes have lost contact
+claim_writer.py      then renews a lease on the active node. The lease is a tag on the Elastic IP, called the "claim".
+claim_reader.py      keeps the standby from taking over while the claim is valid
+reconciler.py        checks which node has the Elastic IP, and completes interrupted moves
+ownership.py         records the result. A node that has lost the Elastic IP stops NAT.
+late_write_guard.py  undoes a write of the standby that arrives late
 
 tests/simulation runs this code under random faults.
 """
@@ -24,6 +25,7 @@ from evernat.watcher.partition.claim_reader import ClaimReader
 from evernat.watcher.partition.claim_writer import RENEW_SECONDS, ClaimWriter
 from evernat.watcher.partition.contact import SUSPECT_SECONDS, Contact
 from evernat.watcher.partition.dual_active import PEER_STOPPED_SECONDS
+from evernat.watcher.partition.late_write_guard import RETURN_SECONDS, LateWriteGuard
 from evernat.watcher.partition.ownership import Ownership
 from evernat.watcher.partition.reconciler import Reconciler
 
@@ -70,6 +72,7 @@ class Claims:
         self._contact = Contact(lambda: membership.are_members(self._hosts), now())
         self._ownership = Ownership()
         self._writer = ClaimWriter(witness, self._contact, log)
+        self._guard = LateWriteGuard(str(settings.service_id), witness, is_starting, log)
         self._reader: ClaimReader | None = None  # on a standby without contact
         self._reconciler: Reconciler | None = None  # on the active node
         self._is_first_round = True
@@ -79,6 +82,7 @@ class Claims:
         self._losses = 0  # how often the peer has taken the Elastic IP since the last contact
         self._peer_only_since = now()  # since when the peer has been the only active node
         self._in_contact_at = now()
+        self._misplaced_since: float | None = None  # see _awaits_return
         self._active_at = -math.inf  # when either node was last active
         self._both_active_since = self._both_active_at = self._unconfirmed_since = -math.inf
         self._both_active = self._unconfirmed = self._drifted = False
@@ -102,6 +106,7 @@ class Claims:
             self._tick_active(answers, drifted, now)
         else:
             self._tick_standby(answers, now)
+        self._guard.tick(now - self._peer_only_since >= HANDED_OVER_SECONDS, now)
         self._publish_unclaimed()
         sent_at = self._writer.tick(self._may_claim(now), now)
         if sent_at is not None:
@@ -157,7 +162,7 @@ class Claims:
         self.is_holder = self._held.is_set()
 
     def _tick_standby(self, answers: bool, now: float) -> None:
-        self._reconciler = None
+        self._reconciler = self._misplaced_since = None
         if not self.is_holder:
             self._ownership = Ownership()
         if self.is_holder or self._contact.is_intact or self._contact.was_paused:
@@ -178,12 +183,24 @@ class Claims:
         location = reconciler.tick(self._unconfirmed, answers, now)
         if location is None:
             return
+        if self._awaits_return(reconciler, location, now):
+            return
         self._set_holder(location == HERE)
         if location == WITH_PEER:
             self._losses += not self._ownership.is_lost
             self._ownership.lose()
         else:
             self._ownership.confirm(now)
+
+    def _awaits_return(self, reconciler: Reconciler, location: str, now: float) -> bool:
+        """Return whether to wait for a standby that has the Elastic IP, although it had no reason to take it."""
+        if location != WITH_PEER or self._unconfirmed or not self._contact.is_intact:
+            self._misplaced_since = None
+            return False
+        if self._misplaced_since is None:
+            self._misplaced_since = now
+            reconciler.check_now(now)
+        return now - self._misplaced_since < RETURN_SECONDS
 
     def _schedule_check(self, reconciler: Reconciler, both_active: bool, drifted: bool, now: float) -> None:
         """Determine whether the Elastic IP may have moved, and if so, check it at once."""

@@ -8,6 +8,9 @@ appeared, and ownership is confirmed by a write. In maintenance mode, nothing bu
 
 from __future__ import annotations
 
+import contextlib
+import math
+import threading
 import time
 from functools import partial
 from typing import TYPE_CHECKING, NamedTuple
@@ -24,11 +27,11 @@ from evernat.resources.eip.confirmation import Confirmation
 from evernat.resources.eip.dependencies import connect
 from evernat.resources.eip.last_known import LastKnown
 from evernat.resources.eip.routes import DEFAULT_ROUTE_CIDR, NAT64_PREFIX, Route
-from evernat.state import nat64
+from evernat.state import cutover, nat64
 from evernat.util import parallel
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Sequence
 
     from evernat.resources.eip.association import Association
     from evernat.resources.eip.client import Client
@@ -41,6 +44,7 @@ METADATA_SECONDS = 3.0  # timeout for reading the instance ID
 CLAIM_HEDGE_SECONDS = (0.5, 4.0)
 PEEK_HEDGE_SECONDS = (5.0, 5.0)  # a plain read of the claim is not urgent
 UNHEDGED_SECONDS = (CALL_SECONDS, CALL_SECONDS)  # a late copy of a withdrawal could erase a newer claim
+ROUTES_VALID_SECONDS = 60.0  # without contact, the standby reads the routes at most this often
 CONCURRENT_ROUTES = 32  # EC2 accepts a burst of 50 calls
 
 
@@ -61,6 +65,7 @@ class Witness:
         self._health = ApiHealth()
         self._confirmation = Confirmation(self._interface_id, settings.private_ip)
         self._last_known = LastKnown(str(settings.elastic_ip))
+        self._routes_read_at = -math.inf
 
     def record_disturbance(self) -> None:
         """Require a write for the next confirmation of the Elastic IP. Never blocks."""
@@ -72,10 +77,18 @@ class Witness:
 
     def read_claim(self) -> ClaimReading:
         began, errors = time.monotonic(), self._health.errors
+        if began - self._routes_read_at >= ROUTES_VALID_SECONDS:
+            self._routes_read_at = began
+            threading.Thread(target=self._refresh_routes, daemon=True).start()
         client, instance_id = self._connect(), _instance_id()
         seen = _describe_consistent(client, instance_id)
         then = client.now() - (time.monotonic() - began)
         return ClaimReading(seen.claimed_for(instance_id, self._peer_ip, then), self._health.errors > errors)
+
+    def _refresh_routes(self) -> None:
+        """Update the routes' last known state, for a failover whose own read is late."""
+        with contextlib.suppress(ApiError):
+            self._connect(PEEK_HEDGE_SECONDS, ApiHealth()).read_routes(self._settings.route_tables or [])
 
     def peek(self) -> Association:
         """Return a read of unknown age. Its errors do not count against `read_claim`."""
@@ -100,6 +113,25 @@ class Witness:
         if location == UNASSOCIATED:
             self._log("notice", action="reconcile", step="associate", interface=self._interface_id, address=private_ip)
         return HERE
+
+    def return_address(self, locations: Sequence[str], is_standby: Callable[[], bool]) -> bool:
+        """Return the Elastic IP to the peer if a fresh read shows it in one of `locations`. Report whether it did."""
+        client, peer_id = self._connect(health=ApiHealth()), self._settings.peer_interface_id
+
+        def is_misplaced(seen: Association) -> bool:
+            return seen.location(self._settings.private_ip, self._peer_ip) in locations
+
+        if not peer_id or not is_misplaced(client.describe(CALL_SECONDS)):
+            return False
+        if cutover.pending() or self._is_in_maintenance() or client.is_replaced(peer_id, self._peer_ip):
+            return False
+        seen = _describe_consistent(client, _instance_id())
+        if not (is_misplaced(seen) and is_standby()):
+            return False
+        move = client.reassociate if seen.association_id else client.associate
+        move(peer_id, self._peer_ip, CALL_SECONDS)
+        self._log("warning", action="reconcile", step="associate", interface=peer_id, address=self._peer_ip)
+        return True
 
     def reconcile_routes(self) -> bool:
         """Repoint the routes that lead to the peer, and those without a target that the latest move has left.

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import gc
+import socket
 import threading
 from unittest.mock import Mock
 
@@ -13,6 +15,7 @@ from _evernat_core.api import ApiError
 from evernat.aws import hedging
 from evernat.aws.hedging import ApiHealth, HedgedEc2
 from evernat.aws.http_client import HttpClient
+from evernat.resources.eip.client import Client
 
 READ, DELAYS = {"Action": "DescribeAddresses"}, (0.01, 0.01)
 
@@ -60,10 +63,27 @@ def test_a_canceled_request_is_not_sent_once_its_connection_opens():
     connection.request.assert_not_called()
 
 
-def test_a_disassociation_is_never_repeated(hanging):
+def test_an_abandoned_request_is_discarded_by_the_kernel():
+    """After an orderly close, the kernel would still deliver it."""
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        client = HttpClient(f"http://127.0.0.1:{server.getsockname()[1]}", "the server")
+        with pytest.raises(ApiError, match="Timeout"):
+            client.request("POST", "/", {}, bytes(50_000_000), 1.0)  # more than the buffers take
+        gc.collect()
+        connection, _address = server.accept()
+        connection.settimeout(30)
+        with connection, pytest.raises(ConnectionResetError):
+            b"".join(iter(lambda: connection.recv(1_000_000), b""))
+
+
+@pytest.mark.parametrize(
+    ("write", "arguments"), [("disassociate", ["eipassoc-1"]), ("reassociate", ["eni-1", "10.0.1.4"])]
+)
+def test_a_call_that_displaces_the_peer_is_never_repeated(hanging, write, arguments):
     connect = Mock()
+    client = Client(HedgedEc2(hanging, connect, ApiHealth(), DELAYS), "eipalloc-1")
     with pytest.raises(ApiError, match="Timeout"):
-        HedgedEc2(hanging, connect, ApiHealth(), DELAYS).ask({"Action": "DisassociateAddress"}, 0.1)
+        getattr(client, write)(*arguments, 0.1)
     connect.assert_not_called()
 
 

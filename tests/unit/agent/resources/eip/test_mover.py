@@ -49,12 +49,12 @@ from tests.support.node.fixtures import Recorder
 
 @pytest.fixture
 def bench(log: Recorder) -> Callable[..., Bench]:
-    return lambda holder="", answers=False: Bench(log, holder, answers)
+    return lambda holder="", answers=False, swaps=False: Bench(log, holder, answers, swaps)
 
 
 @pytest.mark.parametrize(
     ("holder", "calls"),
-    [("", ["describe", "associate"]), (PEER, ["describe", "disassociate", "associate"]), (ME, ["describe"])],
+    [("", ["describe", "associate"]), (PEER, ["describe", "reassociate"]), (ME, ["describe"])],
 )
 def test_the_address_is_taken_from_a_silent_node(bench: Callable[..., Bench], holder: str, calls: list[str]) -> None:
     made = bench(holder)
@@ -109,7 +109,7 @@ def test_an_address_that_an_operator_has_moved_stays_there(bench: Callable[..., 
         made.take(fenced=True)
     with pytest.raises(ocf.Failure, match="outside this cluster"):
         made.switch_over()
-    assert not {"disassociate", "associate"} & set(made.ec2.calls)
+    assert not {"reassociate", "disassociate", "associate"} & set(made.ec2.calls)
 
 
 def test_it_is_taken_from_this_hosts_former_interface_though_the_other_host_answers(
@@ -152,7 +152,7 @@ def test_a_node_that_was_paused_after_its_read_reads_again(bench):
     made.deps.answers = pause_during_the_probes
     with pytest.raises(ocf.Failure, match="has claimed it"):
         made.take()
-    assert "disassociate" not in made.ec2.calls
+    assert "reassociate" not in made.ec2.calls
 
 
 @pytest.mark.parametrize(
@@ -176,9 +176,9 @@ def test_a_start_without_ec2_gives_way_to_a_peer_that_may_not_need_it(bench):
 
 
 @pytest.mark.parametrize("code", ["RequestLimitExceeded", "Timeout", "InternalError"])
-@pytest.mark.parametrize("action", ["describe", "disassociate", "associate", "route"])
+@pytest.mark.parametrize("action", ["describe", "reassociate", "disassociate", "associate", "route"])
 def test_an_error_is_no_end(bench: Callable[..., Bench], action: str, code: str) -> None:
-    made = bench(PEER)
+    made = bench(PEER, swaps=action in ("disassociate", "associate"))
     made.ec2.errors[action] = [code, code]
     made.take()
     assert made.ec2.place == (OWN_ENI, OWN_IP, ME)
@@ -191,26 +191,39 @@ def test_a_busy_ec2_is_asked_for_the_same_again(bench: Callable[..., Bench]) -> 
     The first refusal alone is followed by a look: the other host's claim may have met the same, and be there by now.
     """
     made = bench(PEER)
-    made.ec2.errors = {"disassociate": ["RequestLimitExceeded"] * 4, "associate": ["RequestLimitExceeded"] * 30}
+    made.ec2.errors["reassociate"] = ["RequestLimitExceeded"] * 4
     made.take()
-    assert made.ec2.calls[:8] == ["describe", "disassociate", "mark", "describe", *["disassociate"] * 4]
-    assert made.ec2.calls[8:39] == ["associate"] * 31  # nobody serves, so nothing else matters
+    assert made.ec2.calls[:8] == ["describe", "reassociate", "mark", "describe", *["reassociate"] * 4]
+
+
+def test_a_free_address_is_requested_without_another_read(bench):
+    made = bench(PEER, swaps=True)
+    made.ec2.errors["associate"] = ["RequestLimitExceeded"] * 30
+    made.take()
+    assert made.ec2.calls[:33] == ["describe", "disassociate", *["associate"] * 31]
+
+
+def test_the_compare_and_swap_follows_if_ec2_objects_to_the_peers_state(bench):
+    made = bench(PEER)
+    made.ec2.errors["reassociate"] = ["IncorrectInstanceState"]
+    made.take()
+    assert made.ec2.calls[:5] == ["describe", "reassociate", "describe", "disassociate", "associate"]
 
 
 def test_a_host_that_is_back_while_ec2_is_busy_keeps_it(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
-    made.ec2.errors["disassociate"] = ["RequestLimitExceeded"] * 9
-    made.service._deps.answers = lambda: made.ec2.calls.count("disassociate") >= 4
+    made.ec2.errors["reassociate"] = ["RequestLimitExceeded"] * 9
+    made.service._deps.answers = lambda: made.ec2.calls.count("reassociate") >= 4
     with pytest.raises(ocf.Failure, match="that node answers probes, so it is active"):
         made.take()
-    assert made.ec2.calls.count("disassociate") == 4
+    assert made.ec2.calls.count("reassociate") == 4
     assert made.ec2.place[2] == PEER
 
 
 @pytest.mark.parametrize("ended", [True, False])
 def test_an_end_without_an_answer_is_no_reason_to_wait(bench: Callable[..., Bench], ended: bool) -> None:
     """EC2 gives nobody an address that leads elsewhere, so the next call tells."""
-    made = bench(PEER)
+    made = bench(PEER, swaps=True)
     made.ec2.errors["disassociate"] = ["Timeout"]
     made.ec2.before = lambda action: made.ec2.end() if ended and action == "disassociate" else None
     began = made.clock.now()
@@ -221,15 +234,15 @@ def test_an_end_without_an_answer_is_no_reason_to_wait(bench: Callable[..., Benc
 
 
 def test_an_end_without_an_answer_is_not_repeated_after_a_fence_either(bench: Callable[..., Bench]) -> None:
-    made = bench(PEER)
+    made = bench(PEER, swaps=True)
     made.ec2.errors["disassociate"] = ["Timeout"]
     made.take(fenced=True)
     assert made.ec2.calls[:3] == ["describe", "disassociate", "associate"]
 
 
-def test_an_old_read_is_repeated_before_a_disassociation(bench: Callable[..., Bench]) -> None:
+def test_an_old_read_is_repeated_before_a_write(bench: Callable[..., Bench]) -> None:
     made = bench(PEER)
-    made.ec2.errors["disassociate"] = ["RequestLimitExceeded"] * 40
+    made.ec2.errors["reassociate"] = ["RequestLimitExceeded"] * 40
     made.take()
     assert made.ec2.calls.count("describe") >= 4
     assert made.ec2.calls.count("mark") == 1  # the same trouble all along
@@ -237,7 +250,7 @@ def test_an_old_read_is_repeated_before_a_disassociation(bench: Callable[..., Be
 
 def test_a_denied_end_of_what_is_over_is_no_denial(bench: Callable[..., Bench]) -> None:
     """EC2 can't tell whose an association was that is over, so it denies that."""
-    made = bench(PEER)
+    made = bench(PEER, swaps=True)
 
     def end(action: str) -> None:
         if action == "disassociate":
@@ -246,7 +259,7 @@ def test_a_denied_end_of_what_is_over_is_no_denial(bench: Callable[..., Bench]) 
     made.ec2.before = end
     made.ec2.errors["disassociate"] = ["UnauthorizedOperation"]
     made.take()
-    denied = bench(PEER)
+    denied = bench(PEER, swaps=True)
     denied.ec2.errors["disassociate"] = ["UnauthorizedOperation"] * 9
     with pytest.raises(ocf.Failure, match="UnauthorizedOperation"):
         denied.take()
@@ -256,9 +269,9 @@ def test_a_denied_end_of_what_is_over_is_no_denial(bench: Callable[..., Bench]) 
 @pytest.mark.parametrize(
     ("action", "code", "fenced", "calls"),
     [
-        ("describe", "RequestLimitExceeded", False, "describe mark describe disassociate associate"),
-        ("describe", "Timeout", False, "describe mark describe disassociate associate"),
-        ("disassociate", "RequestLimitExceeded", True, "describe disassociate disassociate associate"),
+        ("describe", "RequestLimitExceeded", False, "describe mark describe reassociate"),
+        ("describe", "Timeout", False, "describe mark describe reassociate"),
+        ("reassociate", "RequestLimitExceeded", True, "describe reassociate reassociate"),
         ("disassociate", "InvalidAssociationID.NotFound", False, "describe disassociate associate"),
         ("disassociate", "UnauthorizedOperation", False, "describe disassociate associate"),
     ],
@@ -267,7 +280,7 @@ def test_a_start_after_one_that_failed_gets_over_an_error(
     bench: Callable[..., Bench], action: str, code: str, fenced: bool, calls: str
 ) -> None:
     """It does not begin anew after a refusal. The other host's claim counts only if that host was not fenced."""
-    made = bench(PEER)
+    made = bench(PEER, swaps=action == "disassociate")
     made.service.failed, made.ec2.errors[action] = 1, [code]
     made.ec2.before = lambda called: made.ec2.end() if called == "associate" else None
     made.take(fenced)
@@ -649,7 +662,7 @@ def test_a_host_that_may_write_no_mark_heeds_the_other_ones_claim(bench: Callabl
 
 @pytest.mark.parametrize(
     ("action", "calls"),
-    [("mark", "mark describe mark describe"), ("disassociate", "mark describe disassociate mark describe")],
+    [("mark", "mark describe mark describe"), ("reassociate", "mark describe reassociate mark describe")],
 )
 def test_an_answer_from_before_ec2s_trouble_ends_no_association(
     bench: Callable[..., Bench], action: str, calls: str
@@ -657,11 +670,11 @@ def test_an_answer_from_before_ec2s_trouble_ends_no_association(
     made = bench(PEER)
     made.ec2.mark, made.ec2.errors = "", {action: ["RequestLimitExceeded"]}
     made.take()
-    assert made.ec2.calls == ["describe", *calls.split(), "disassociate", "associate", "route", "route"]
+    assert made.ec2.calls == ["describe", *calls.split(), "reassociate", "route", "route"]
 
 
 def test_a_denied_end_does_not_hide_why_the_address_cannot_come_here(bench: Callable[..., Bench]) -> None:
-    made = bench(PEER)
+    made = bench(PEER, swaps=True)
     made.ec2.errors = {"disassociate": ["UnauthorizedOperation"] * 9, "associate": ["Gateway.NotAttached"] * 9}
     with pytest.raises(ocf.Failure, match=r"EC2 refused: Gateway\.NotAttached"):
         made.take()
@@ -684,7 +697,7 @@ def test_a_route_that_was_throttled_for_long_is_not_written_once_the_address_has
 
 
 def test_a_move_returns_the_duration_of_each_step(bench: Callable[..., Bench]) -> None:
-    made = bench(PEER)
+    made = bench(PEER, swaps=True)
     made.service._settings.route_tables[:] = TABLES[:1]
     made.ec2.wait = lambda action, timeout: made.clock.sleep(0.5)
     assert made.take().phases == dict.fromkeys(("describe", "disassociate", "associate", "routes"), 0.5)
@@ -697,7 +710,7 @@ def test_the_time_of_the_routes_has_the_pauses_between_their_tries(bench: Callab
 
 
 def test_the_log_has_each_write(bench: Callable[..., Bench], log: Recorder) -> None:
-    bench(PEER).take()
+    bench(PEER, swaps=True).take()
     assert [fields["step"] for level, fields in log.lines if level == "notice"] == [
         "disassociate",
         "associate",
@@ -710,7 +723,7 @@ def test_the_log_has_each_write(bench: Callable[..., Bench], log: Recorder) -> N
     assert sorted((each["table"], each["interface"]) for each in routes) == [(table, OWN_ENI) for table in TABLES]
 
 
-@pytest.mark.parametrize(("action", "times"), [("disassociate", 3), ("describe", 1)])
+@pytest.mark.parametrize(("action", "times"), [("reassociate", 3), ("describe", 1)])
 def test_a_call_that_ec2_throttles_is_made_again_after_a_pause(
     bench: Callable[..., Bench], action: str, times: int
 ) -> None:

@@ -54,8 +54,8 @@ class Standby:
             raise TimeoutError
         return MagicMock(**{"__enter__.return_value.getpeername.return_value": (self.servers[name], port)})
 
-    def objection(self) -> str:
-        return standby_path.objection("nat-b", FLOATING_ENI, Settings(self.values))
+    def objection(self, is_traced: bool = True) -> str:
+        return standby_path.objection("nat-b", FLOATING_ENI, Settings(self.values), is_traced)
 
 
 @pytest.fixture
@@ -127,6 +127,30 @@ def test_an_elastic_ip_that_an_operator_has_taken(standby: Standby, address: Any
 def test_a_shared_network_acl(standby: Standby) -> None:
     standby.ec2.own["subnetId"] = standby.ec2.peer["subnetId"] = "subnet-filtered"
     assert "acl-closed" in standby.objection()
+
+
+def test_an_acl_that_blocks_only_udp_replies(standby: Standby, monkeypatch: pytest.MonkeyPatch) -> None:
+    rule = {"ruleNumber": "100", "cidrBlock": "0.0.0.0/0", "ruleAction": "allow"}
+    entries = [{**rule, "protocol": "-1", "egress": "true"}, {**rule, "protocol": "6", "egress": "false"}]
+    acl = {"networkAclId": "acl-tcp", "associationSet": [{"subnetId": "subnet-a"}], "entrySet": entries}
+    monkeypatch.setattr(standby_vpc, "ACLS", [acl])
+    assert standby.objection() == ""
+
+
+@pytest.mark.parametrize(
+    ("rule", "is_blocked"),
+    [
+        ({"ipProtocol": "-1", "ipRanges": [{"cidrIp": "203.0.113.0/24"}]}, True),
+        ({"ipProtocol": "tcp", "fromPort": "5432", "toPort": "5432", "ipRanges": [{"cidrIp": "0.0.0.0/0"}]}, True),
+        ({"ipProtocol": "tcp", "fromPort": "443", "toPort": "443", "ipRanges": [{"cidrIp": "0.0.0.0/0"}]}, False),
+        ({"ipProtocol": "-1", "ipRanges": [{"cidrIp": f"{PUBLIC}/32"}]}, False),
+    ],
+)
+def test_a_group_that_blocks_the_traced_server(standby, monkeypatch, rule, is_blocked):
+    """The trace then fails on either node, whenever a partner's outage triggers one."""
+    monkeypatch.setattr(standby_vpc, "GROUPS", [{**standby_vpc.GROUPS[0], "ipPermissionsEgress": [rule]}])
+    assert ("a failure proves nothing" in standby.objection()) == is_blocked
+    assert standby.objection(is_traced=False) == ""
 
 
 def test_an_unfit_eni(elastic: Standby) -> None:

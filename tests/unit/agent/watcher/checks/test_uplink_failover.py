@@ -197,10 +197,22 @@ def test_the_opt_out_moves_nothing_but_a_drain_still_suspends_failback(start: St
 
 
 @BOTH_MODES
-def test_a_fault_that_follows_the_traffic_moves_it_once(start: Start, has_targets: bool) -> None:
+def test_a_fault_that_follows_the_traffic_moves_it_ever_more_rarely(start: Start, has_targets: bool) -> None:
     cluster = start(has_targets)
     cluster.a.forwards = cluster.b.forwards = False
-    assert cluster.run(2000) == 1
+    assert cluster.run(80) == 1
+    moves = cluster.run(1920)
+    assert moves <= 9
+    assert 3 <= cluster.run(3000) - moves <= 5  # every ten minutes
+
+
+@BOTH_MODES
+def test_a_node_that_has_failed_is_tried_again(start: Start, has_targets: bool) -> None:
+    cluster = start(has_targets)
+    cluster.a.forwards = False
+    assert cluster.run(600) == 1
+    cluster.a.forwards, cluster.b.forwards = True, False
+    assert (cluster.run(60), cluster.run(2000), cluster.active) == (2, 2, cluster.a)
 
 
 @pytest.mark.parametrize(("has_targets", "seconds"), [(False, 45), (True, 610)])

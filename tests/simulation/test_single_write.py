@@ -1,0 +1,120 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Simulate a failover's one write of the Elastic IP when it is slow, refused or late, and with a peer of 660631d7."""
+
+import pytest
+
+from lab.profiles import PROFILES
+from lab.released import NoHistory
+from tests.simulation.ec2 import FOREIGN
+from tests.simulation.sandbox import CURRENT, load
+from tests.simulation.scenario import NO_MARKS, Fault, Scenario
+from tests.simulation.search import PROPAGATION_SECONDS, describe
+from tests.simulation.world import World
+
+CRASH, PAUSE = Fault("crash"), Fault("pause", seconds=5)
+RELEASE = "660631d7"
+EACH_PROFILE = pytest.mark.parametrize("profile", PROFILES)
+
+
+def run(*faults, **options):
+    world = World(Scenario(faults, **{"effect_at": 1.0, "propagation": PROPAGATION_SECONDS, **options}))
+    assert not world.rules.violation, describe(world)
+    return world
+
+
+def place(world):
+    """Return the targets of the Elastic IP and its routes."""
+    state = world.services["a"].state
+    return [state["eni"], *state["routes"].values()]
+
+
+def actions(world):
+    """Return the resource agent's actions that make a node active, with their times."""
+    return [(at, *words) for at, words in world.lines if words[1:] in (("start",), ("migrate_from",))]
+
+
+def failing(failure, seconds=120):
+    return Fault("api", "ab", seconds, failure=failure, action="AssociateAddress")
+
+
+@pytest.mark.parametrize("tables", [1, 10])
+@pytest.mark.parametrize(("write", "limit"), [(1, 6.0), (2, 8.0)])
+def test_a_power_cut_costs_two_writes(monkeypatch, write, limit, tables):
+    monkeypatch.setitem(PROFILES, "slow", PROFILES["default"]._replace(write_seconds=write - 0.1))
+    world = run(CRASH, profile="slow", tables=tables)
+    assert world.rules.downtime["a"] <= limit
+    assert [action for _at, _node, action in world.calls].count("DisassociateAddress") == 0
+
+
+@EACH_PROFILE
+@pytest.mark.parametrize("seconds", [5, 25])
+@pytest.mark.parametrize("failure", ["throttled", "refused"])
+def test_a_failing_write_does_not_prolong_a_pause(profile, failure, seconds):
+    world = run(failing(failure), PAUSE._replace(seconds=seconds), profile=profile)
+    assert world.rules.downtime["a"] <= seconds + 5
+    assert {state["eni"] for _at, state in world.services["a"].history} == {"a"}
+
+
+@EACH_PROFILE
+@pytest.mark.parametrize("fault", [CRASH, PAUSE._replace(seconds=100)], ids=str)
+def test_a_refused_write_leaves_the_routes_with_the_address(profile, fault):
+    """The peer cannot repair them."""
+    service = run(failing("refused", 40), fault, profile=profile, tables=2).services["a"]
+    routes = [{*state["routes"].values()} for at, state in service.history if at < 40]
+    assert {"b"} in routes
+    assert routes[-1] == {"a"}
+
+
+def test_the_routes_are_not_returned_over_an_operators_change():
+    change = Fault("operator moves route", after=4)
+    world = run(failing("throttled"), PAUSE._replace(seconds=8), change, tables=2)
+    assert place(world) == ["a", FOREIGN, "a"]
+
+
+@EACH_PROFILE
+def test_a_read_without_a_mark_keeps_the_compare_and_swap(profile):
+    world = run(NO_MARKS, CRASH, profile=profile)
+    assert [state["eni"] for _at, state in world.services["a"].history][:3] == ["a", "", "b"]
+
+
+@EACH_PROFILE
+@pytest.mark.parametrize("latency", [60, 240, 420])
+@pytest.mark.parametrize("pause", [4.5, 15], ids=["the peer returns first", "a failover and a failback"])
+def test_a_late_write_causes_no_failover(profile, pause, latency):
+    late = Fault("api", "b", 4, latency=latency, action="AssociateAddress")
+    world = run(late, PAUSE._replace(seconds=pause), profile=profile, duration=latency + 60)
+    failbacks = [at for at, words in world.lines if "requests failback" in words]
+    assert len(actions(world)) == 1 + len(failbacks), describe(world)
+    assert world.rules.downtime["a"] < pause + 15
+
+
+@EACH_PROFILE
+def test_a_late_disassociation_is_undone(profile):
+    late = Fault("api", "b", 20, latency=120, action="DisassociateAddress")
+    pause = PAUSE._replace(seconds=11 + 3 * PROFILES[profile].write_seconds)
+    world = run(NO_MARKS, late, pause, profile=profile)
+    assert "" in {state["eni"] for at, state in world.services["a"].history if at > 120}
+    assert (place(world), len(actions(world))) == (["a", "a"], 1)
+
+
+@pytest.mark.parametrize(("change", "eni"), [("operator frees address", ""), ("operator moves address", FOREIGN)])
+def test_an_operators_change_stays_after_an_unanswered_write(change, eni):
+    lost = Fault("api", "b", 4, failure="no request", action="AssociateAddress")
+    world = World(Scenario((lost, PAUSE._replace(seconds=4), Fault(change, after=60))))
+    assert place(world)[0] == eni
+
+
+@EACH_PROFILE
+@pytest.mark.parametrize("order", [1, -1])
+@pytest.mark.parametrize(
+    ("fault", "node"), [(CRASH, "b"), (PAUSE, "b"), (Fault("partition", seconds=60), "a")], ids=str
+)
+def test_a_node_of_the_last_release_is_a_safe_peer(profile, order, fault, node):
+    try:
+        load(RELEASE)
+    except NoHistory as error:
+        pytest.skip(str(error))
+    world = run(fault._replace(seconds=fault.seconds * 2), versions=(RELEASE, CURRENT)[::order], profile=profile)
+    assert place(world) == [node, node]
+    assert world.rules.downtime["a"] <= (0 if node == "a" else 12)
