@@ -496,15 +496,25 @@ releases:
       bugfixes:
       - A bypass could choose a gateway without a route back to the clients behind
         a transit gateway, and failed on an Elastic IP that EC2 did not show yet.
+      - A failover could overwrite an operator's route if reading the route tables
+        took more than half a second.
+      - A failover's write that reached EC2 late could leave the egress IP unassociated.
+        The standby now returns it to the active instance.
+      - A partner's outage could cause a failover if the security groups allow only
+        partners. A network ACL that blocks only UDP replies prevented a needed one.
       - A patch run and ``upgrade`` took a half-configured package for up to date,
         did not notice a reboot into the old kernel, and could remove Pacemaker.
       - A repeated bypass ignored its options, and reported success even if its gateway
         was deleted. It now moves the clients, and reuses its own Elastic IPs.
+      - A short pause of the active instance while EC2 throttled ``AssociateAddress``
+        left the egress IP unassociated until the throttling ended.
       - A standby that was known to drop traffic counted as ready, so the alarm ``no-standby``
         could not fire. A fixed package now repairs it in the next window.
       - A switchover that was rolled back could cause a false ``cut-off`` alert.
       - After an interrupted ``to_nat_gateways``, ``site`` did not return the free
         egress IP to a cluster with Elastic IP failover.
+      - An instance whose path had failed once never took over from a peer whose path
+        failed later. It is now tried again after a minute, and then at growing intervals.
       - An interrupted ``teardown`` could leave an address of ``provision_elastic_ips``
         tagged, so that a run with other settings released it.
       - Credentials that expired on the control node ended a playbook with a traceback.
@@ -520,6 +530,8 @@ releases:
       - The manual's command blocks continued after an error.
       - The problem ``fast-path`` failed ``verify``, and so blocked ``upgrade``, which
         is its fix.
+      - The rollback of a switchover caused downtime if AWS needed more than 6 s to
+        move the Elastic IP.
       - The settings that ``tools/assess.py`` printed omitted the clients behind a
         transit gateway.
       - With the settings of another VPC or account, ``teardown`` removed the cluster
@@ -532,6 +544,9 @@ releases:
         List it in ``provision_shared_client_cidrs`` or ``shared_client_cidrs``. If
         it uses no NAT in the VPC, use ``provision_ignored_cidrs``, or ``--ignore``
         of the plan check.
+      - An Elastic IP failover moves the address in one call, and the routes at the
+        same time. It needs two EC2 writes in sequence instead of four. If you move
+        the address at the very moment of a failover, the failover overwrites that.
       - An error begins with the clients that have no NAT, and the command that restores
         it. ``finish_bypass`` fails while there are such clients.
       - Terraform - The plan check reads all route tables of the VPC, and enforces
@@ -548,9 +563,10 @@ releases:
         weeks without a successful patch run (``unpatched``), and the end of Debian''s
         support (``end-of-support``). Its JSON has ``takes_over`` for each instance.'
       release_summary: Released on 2027-01-01. The commands that remove or reroute
-        are safe to repeat, and take all of a NAT's clients with them. No update
-        reaches the active instance untested.
+        are safe to repeat, and take all of a NAT's clients with them. No update reaches
+        the active instance untested.
     fragments:
+    - failover.yml
     - patching.yml
     - safe-commands.yml
     release_date: '2027-01-01'

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The rules that every run must satisfy. docs/development/design.md explains their limits."""
+"""The rules that every run must satisfy. docs/development/protocol.md explains their limits."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.simulation.ec2 import DELETED, FOREIGN, IN_GAP
 
 RECOVERY_SECONDS, STABLE_SECONDS = 30.0, 10.0  # until NAT must be back, and how long the run continues after that
 LASTING_RECOVERY_SECONDS, LASTING_STABLE_SECONDS = 60.0, 30.0  # the same with a gray failure or a lasting EC2 fault
-SECOND_CHANCE_SECONDS = 120.0  # the extra time if the standby's own path has failed, and so may have a second attempt
+SECOND_CHANCE_SECONDS = 60.0  # the extra time if the standby's own path has failed before
 # A node counts as healthy once it has been active and unimpaired for this long, plus the time that its lease needs
 # to reach the peer: EC2's staleness and CALLS_IN_FLIGHT calls.
 HEALTHY_SECONDS, CALLS_IN_FLIGHT = 5.0, 4

@@ -229,6 +229,13 @@ def test_a_planned_move_that_outlasts_its_fault() -> None:
     assert broken(whole([*events, *agents])) == {}
 
 
+def test_a_route_may_accompany_a_reassociation_that_fails() -> None:
+    (service, *_others) = takeover()[0]["services"]
+    attempt = call(A, 15.9, "AssociateAddress", AllocationId=service["allocation"], AllowReassociation="true")
+    route = call(A, 16.0, "ReplaceRoute", RouteTableId=f"rtb-{A}")
+    assert broken(whole([*takeover(), {**attempt, "mutates": False}, route])) == {}
+
+
 def test_a_route_that_is_written_by_the_other_host() -> None:
     events = whole([*takeover(), call(A, 16.0, "ReplaceRoute", RouteTableId=f"rtb-{A}")])
     assert broken(events) == {"I14": "i-a changed the route of rtb-i-a at +6.00 s, and nat-a did not lead there"}
