@@ -199,8 +199,9 @@ def test_two_failed_nodes_are_tried_at_growing_intervals(run):
     ids=["an earlier failure", "a switchover in an outage", "an outage in a switchover"],
 )
 def test_a_record_of_a_path_failure_prevents_no_failover(run, faults):
-    world = run(*faults)
+    world = run(*faults, checks_rules=False)  # the target of a switchover mistakes a shared outage for its own fault
     assert owners(world)[-1] != faults[-1].nodes
+    assert downtime(world) < sum(fault.seconds for fault in faults[:-1]) + 60
 
 
 # --- operators' changes

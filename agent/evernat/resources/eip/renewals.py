@@ -18,24 +18,31 @@ PEEK_SECONDS = 3.0  # time between the watcher's plain reads, which begin once a
 RENEWAL_WAIT_SECONDS = 28.0
 # A longer gap between two responses is an EC2 outage, in which the peer could not have renewed anything.
 MAX_GAP_SECONDS = 22.0
+# While no node can write its lease, partitioned nodes take the Elastic IP from each other. They slow down each time.
+WAIT_FACTOR, MAX_WAIT_SECONDS = 4, 600.0
 
 
 class Renewals:
-    """The claims that plain reads have shown."""
+    """The claims that plain reads have shown.
 
-    def __init__(self, wait_seconds: float = RENEWAL_WAIT_SECONDS) -> None:
-        self._wait_seconds = wait_seconds
+    losses: how often the peer has taken the Elastic IP from this node since they lost contact.
+    """
+
+    def __init__(self, losses: int = 0) -> None:
+        self._losses = losses
         self._claims: list[str] = []
         self._association_ids = {""}
         self._unchanged_since = self._read_at = 0.0
 
     @property
     def have_ended(self) -> bool:
-        return self._read_at - self._unchanged_since >= self._wait_seconds
+        wait_seconds = min(MAX_WAIT_SECONDS, RENEWAL_WAIT_SECONDS * WAIT_FACTOR ** max(0, min(self._losses, 9) - 1))
+        return bool(self._read_at - self._unchanged_since >= wait_seconds)
 
     def record(self, seen: Association, now: float) -> None:
         """Record a response. A new association after the wait shows that a live peer has taken the address back."""
         is_reclaimed = self.have_ended and seen.association_id not in self._association_ids
+        self._losses += is_reclaimed
         self._association_ids.add(seen.association_id)
         if is_reclaimed or now - self._read_at > MAX_GAP_SECONDS:
             self._claims = []

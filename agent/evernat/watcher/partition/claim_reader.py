@@ -7,7 +7,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from evernat.resources.eip.association import Association
-from evernat.resources.eip.renewals import PEEK_SECONDS, RENEWAL_WAIT_SECONDS, Renewals
+from evernat.resources.eip.renewals import PEEK_SECONDS, Renewals
 from evernat.watcher.decision import CLAIMED, UNKNOWN
 from evernat.watcher.partition.contact import ROUND_JITTER_SECONDS
 from evernat.watcher.partition.queries import Queries
@@ -25,8 +25,6 @@ EXPIRY_POLL_SECONDS = 0.3  # time between queries as a claim expires; EC2's cloc
 # While EC2 is throttling or unavailable, the active node needs longer to write its claim. After an error, the standby
 # therefore confirms the absence of a claim with this many extra queries, this far apart.
 CONFIRMATIONS, CONFIRM_SECONDS = 2, 0.8
-# While no node can write its lease, partitioned nodes take the Elastic IP from each other. They slow down each time.
-WAIT_FACTOR, MAX_WAIT_SECONDS = 4, 600.0
 
 # What the standby knows about the peer's claim.
 UNREAD = "unread"  # no reading is conclusive yet
@@ -87,8 +85,8 @@ class ClaimReader:
         self._is_starting = is_starting
         self._queries: Queries[ClaimReading] = Queries("claim", log)
         self._known = Knowledge(due=now + FIRST_QUERY_SECONDS - ROUND_JITTER_SECONDS)
-        self._wait_seconds = min(MAX_WAIT_SECONDS, RENEWAL_WAIT_SECONDS * WAIT_FACTOR ** max(0, min(losses, 9) - 1))
-        self._renewals = Renewals(self._wait_seconds)
+        self._losses = losses
+        self._renewals = Renewals(losses)
         self._peeks: Queries[Association] = Queries("claim", None)  # the same errors are logged for the readings
         self._peek_due = self._known.due + PEEK_SECONDS
 
@@ -126,7 +124,7 @@ class ClaimReader:
         if reading.seconds_left > 0 or self.is_unclaimed:  # a conclusive reading postpones the plain reads
             self._peek_due = self._known.due + PEEK_SECONDS
         if reading.seconds_left > 0:
-            self._renewals = Renewals(self._wait_seconds)
+            self._renewals = Renewals(self._losses)
 
     def _peek(self, now: float) -> None:
         """Watch for renewals, so that lagging reads or a failing tag API cannot prevent a failover."""

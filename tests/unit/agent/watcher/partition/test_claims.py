@@ -33,6 +33,7 @@ from evernat.watcher.partition.claim_reader import (
 from evernat.watcher.partition.claim_writer import CLAIM_SECONDS, RENEW_SECONDS, SILENT_SECONDS, WITHDRAW_SECONDS
 from evernat.watcher.partition.claims import Claims
 from evernat.watcher.partition.eip_witness import ClaimReading
+from evernat.watcher.partition.late_write_guard import RETURN_SECONDS
 from evernat.watcher.partition.queries import MAX_RETRY_SECONDS
 from evernat.watcher.partition.reconciler import DRIFT_PASS_SECONDS, MAX_PASS_SECONDS
 
@@ -356,13 +357,14 @@ def test_a_host_learns_that_it_has_lost_it(world: World) -> None:
 def test_an_address_that_an_operator_has_given_to_the_peer_is_lost(world: World) -> None:
     """The hosts hear each other, and only the slow check has seen that the Elastic IP is gone."""
     world.lost = True
+    assert not world.rounds(RETURN_SECONDS, here=True, host_answers=True, missed=True)  # the peer may return it
     assert world.rounds(2, here=True, host_answers=True, missed=True)
     assert not world.rounds(0.2, here=False, host_answers=True)
 
 
 def test_an_elastic_ip_that_comes_back_is_not_lost(world: World) -> None:
     world.lost = True
-    assert world.rounds(2, here=True, host_answers=True, missed=True)
+    assert world.rounds(RETURN_SECONDS + 2, here=True, host_answers=True, missed=True)
     world.lost = False
     assert not world.rounds(2.2, here=True, host_answers=True)
 
