@@ -93,7 +93,7 @@ class Path:
     def is_maintained(self):
         return self._world.pacemaker.is_in_maintenance
 
-    def objection(self):
+    def objection(self, is_traced):
         """Test from the primary link, which a failure of the clients' path does not affect."""
         scheduler.sleep(2.0 + 5 * self._world.profile.write_seconds)
         if self._world.clock.now < self._world.internet_down_until or not self._member.node.reaches_ec2():

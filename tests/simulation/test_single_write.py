@@ -98,6 +98,13 @@ def test_a_late_disassociation_is_undone(profile):
     assert (place(world), len(actions(world))) == (["a", "a"], 1)
 
 
+def test_a_switchover_expects_that_the_repetition_of_a_throttled_write_takes_effect():
+    throttled = Fault("api", "b", 25, "ReplaceRoute (dry run)", "throttled", share=0.7, action="AssociateAddress")
+    slow = Fault("api", "ab", 25, latency=2, action="AssociateAddress")
+    for seed in range(12):
+        assert not run(Fault("switchover"), throttled, slow, seed=seed, effect_at=0.1).rules.downtime["a"]
+
+
 @pytest.mark.parametrize(("change", "eni"), [("operator frees address", ""), ("operator moves address", FOREIGN)])
 def test_an_operators_change_stays_after_an_unanswered_write(change, eni):
     lost = Fault("api", "b", 4, failure="no request", action="AssociateAddress")

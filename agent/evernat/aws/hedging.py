@@ -39,7 +39,7 @@ class ApiHealth:
     """Statistics of the recent calls, which several clients may share.
 
     errors: the number of calls that were throttled, or whose request or response was lost.
-    lost: how many of those calls may have taken effect.
+    lost: the number of requests that may have taken effect without a response.
     """
 
     def __init__(self) -> None:
@@ -161,6 +161,8 @@ class HedgedEc2:
             raise ApiError("Timeout", problem)
         if winner is not first:
             self._health.record_error(is_lost=True)
+        elif latest is not first and isinstance(first.outcome, Exception):
+            self._health.lost += 1  # EC2 has rejected the request, but may carry out its repetition
         return winner
 
     def _send(self, parameters: Mapping[str, str], timeout: float, finished: queue.SimpleQueue[_Attempt]) -> _Attempt:

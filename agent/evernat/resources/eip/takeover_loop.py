@@ -8,7 +8,7 @@ import contextlib
 import random
 import time
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, Protocol
 
 from _evernat_core.api import ApiError
 from evernat.aws.responses import STALE_SECONDS
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from evernat.resources.eip.dependencies import Dependencies
-    from evernat.resources.eip.mover import EipMover
+    from evernat.resources.eip.route_mover import RouteMover
     from evernat.resources.eip.settings import Settings
     from evernat.util.deadline import Deadline
 
@@ -32,6 +32,20 @@ DISPLACE_SECONDS = 3.0  # timeout of the call that ends the peer's association, 
 # If the peer could start instead, a start gives up after this many seconds of errors. The limit grows with each start.
 GIVE_WAY_SECONDS = 5.0
 MARK_CALLS = 3  # the calls from the watcher's mark to the end of the start's first read
+
+
+class Mover(Protocol):
+    """What the loop shares with the rest of the move. See EipMover."""
+
+    instance_id: str
+    failed: int
+    routes: RouteMover
+
+    def log(self, level: str, **fields: Any) -> None: ...
+
+    def read_fresh(self, until: Deadline, unmarked_wait: float) -> Association: ...
+
+    def timing(self, phase: str) -> contextlib.AbstractContextManager[None]: ...
 
 
 class Peer:
@@ -59,7 +73,7 @@ class Peer:
 class TakeoverLoop:
     """The attempts of one start. Create it as the start begins, while the watcher's flags still apply."""
 
-    def __init__(self, mover: EipMover, settings: Settings, deps: Dependencies) -> None:
+    def __init__(self, mover: Mover, settings: Settings, deps: Dependencies) -> None:
         self._mover = mover
         self._settings = settings
         self._deps = deps

@@ -331,13 +331,14 @@ class UplinkCheck:
         return self._fails_over and bool(self._diagnosis)
 
     def _check_standby(self, result: Round) -> None:
-        result.is_asked = self._node.peer_state() in (LOST, FAILING)
+        peer_state = self._node.peer_state()
+        result.is_asked = peer_state in (LOST, FAILING)
         if not result.is_asked or result.answered is False:
             return
         if result.has_failed and not self._second_chance.is_due(self._now()):
             result.objection = "client traffic failed on this node, and has not passed here since"
         elif self._last and self._last.is_asked and self._recheck.begin_if_due(self._now()):
-            result.objection = self._node.objection()
+            result.objection = self._node.objection(is_traced=peer_state != LOST)
 
     def _handle_round(self, here: bool, result: Round, now: float) -> None:
         if result.is_asked and not (self._last and self._last.is_asked):

@@ -10,7 +10,6 @@ from evernat.pacemaker.names import PATH
 from evernat.util.deadline import Deadline
 from evernat.util.lock import is_locked
 from evernat.watcher.checks import forwarding, standby_path
-from evernat.watcher.checks.uplink import LOST
 from evernat.watcher.decision import BARRED
 
 TYPE_CHECKING = False
@@ -44,8 +43,8 @@ class UplinkNode:
     def trace(self) -> list[str] | None:
         return forwarding.trace(self._service.name)
 
-    def objection(self) -> str:
-        return standby_path.objection(self._name, self._service, self._settings, is_traced=self.peer_state() != LOST)
+    def objection(self, is_traced: bool) -> str:
+        return standby_path.objection(self._name, self._service, self._settings, is_traced)
 
     def _of_peer(self, attribute: str) -> int | None:
         succeeded, output = attrd(["--name", attribute, "--query", "--all"], Deadline(QUERY_SECONDS))

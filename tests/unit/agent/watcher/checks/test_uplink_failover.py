@@ -69,7 +69,7 @@ class Node:
     def is_maintained(self) -> bool:
         return self.cluster.is_maintained
 
-    def objection(self) -> str:
+    def objection(self, is_traced: bool) -> str:
         self.checks += 1
         self.cluster.busy += CHECK_SECONDS
         return self.cluster.objection if self.has_internet else "no internet"
