@@ -131,8 +131,13 @@ class HttpClient:
             raise ConnectionAbortedError("the request was canceled")
         connection.sock.settimeout(timeout)
         resolver.record_request(connection.address)
-        connection.request(method, path, body=body or None, headers=dict(headers))
-        response = connection.getresponse()
+        try:
+            connection.request(method, path, body=body or None, headers=dict(headers))
+            response = connection.getresponse()
+        except OSError:
+            connection.abort()
+            connection.close()
+            raise
         answer = response.read(MAX_RESPONSE_BYTES)
         if not response.isclosed():
             raise ValueError(f"an answer of more than {MAX_RESPONSE_BYTES} bytes")
@@ -151,15 +156,9 @@ class HttpClient:
         self.close()
 
     def close(self) -> None:
-        """Abort the connection. Only shut the socket down: closing its reader would wait for a thread still reading.
-
-        Without SO_LINGER, the kernel would retransmit an abandoned request for minutes, until the network recovers.
-        """
         connection, self._connection = self._connection, None
-        if connection is not None and connection.sock is not None:
-            with contextlib.suppress(OSError):
-                connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, DISCARD_ON_CLOSE)
-                connection.sock.shutdown(socket.SHUT_RDWR)
+        if connection is not None:
+            connection.abort()
 
 
 class _Connection(http.client.HTTPConnection):
@@ -170,6 +169,16 @@ class _Connection(http.client.HTTPConnection):
     def connect(self) -> None:
         self.sock = self._open(float(self.timeout or 0.0))
         self.address = self.sock.getpeername()[0]
+
+    def abort(self) -> None:
+        """Only shut the socket down: closing its reader would wait for a thread that is still reading.
+
+        Without SO_LINGER, the kernel would retransmit an abandoned request for minutes, until the network recovers.
+        """
+        if (sock := self.sock) is not None:
+            with contextlib.suppress(OSError):
+                sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, DISCARD_ON_CLOSE)
+                sock.shutdown(socket.SHUT_RDWR)
 
     def _open(self, timeout: float) -> socket.socket:
         return resolver.connect(self.host, self.port, timeout, handshake=self._handshake, use_cache=False)

@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-import gc
+import select
 import socket
 import threading
 from unittest.mock import Mock
@@ -69,11 +69,10 @@ def test_an_abandoned_request_is_discarded_by_the_kernel():
         client = HttpClient(f"http://127.0.0.1:{server.getsockname()[1]}", "the server")
         with pytest.raises(ApiError, match="Timeout"):
             client.request("POST", "/", {}, bytes(50_000_000), 1.0)  # more than the buffers take
-        gc.collect()
-        connection, _address = server.accept()
-        connection.settimeout(30)
-        with connection, pytest.raises(ConnectionResetError):
-            b"".join(iter(lambda: connection.recv(1_000_000), b""))
+        with server.accept()[0] as connection:
+            reset = select.poll()
+            reset.register(connection, select.POLLERR)
+            assert reset.poll(30_000)
 
 
 @pytest.mark.parametrize(

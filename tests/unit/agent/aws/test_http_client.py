@@ -71,7 +71,7 @@ def test_a_connection_that_has_failed_is_broken_off_and_not_used_again(
     for connection in made:
         with pytest.raises(ApiError):
             server.request("GET", "/", {}, b"", 30.0)
-        assert (connection.request.call_count, connection.sock.shutdown.call_count) == (1, 1)
+        assert (connection.request.call_count, connection.abort.called) == (1, True)
 
 
 def test_a_connection_that_is_kept_has_the_time_of_each_request() -> None:
