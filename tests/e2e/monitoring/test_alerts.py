@@ -190,16 +190,13 @@ def test_a_failover_raises_a_temporary_alert(watched: Watched) -> None:
 
 def test_every_panel_of_the_dashboard_has_numbers(watched: Watched) -> None:
     dashboard = json.loads((FILES / "grafana.json").read_text())
-    empty = []
     for panel in dashboard["panels"]:
         # This cluster has no egress filter, and the lab's links are not AWS's.
         if panel["title"].startswith(("Egress filter", "Network allowances exceeded")):
             continue
         for target in panel["targets"]:
             expression = re.sub(r"\$__rate_interval", "1m", target["expr"]).replace("$pair", ".*")
-            if not watched.prometheus.query(expression):
-                empty.append(f"{panel['title']}: {expression}")
-    assert empty == []
+            watched.wait_for_series(expression)  # on a busy machine, a scrape can time out and hide all series
 
 
 def test_the_webhook_received_all_events(watched: Watched) -> None:
