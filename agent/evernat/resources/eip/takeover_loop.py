@@ -41,11 +41,14 @@ class Mover(Protocol):
     failed: int
     routes: RouteMover
 
-    def log(self, level: str, **fields: Any) -> None: ...
+    def log(self, level: str, **fields: Any) -> None:
+        """Log a line for this action."""
 
-    def read_fresh(self, until: Deadline, unmarked_wait: float) -> Association: ...
+    def read_fresh(self, until: Deadline, unmarked_wait: float) -> Association:
+        """Read the association after a mark."""
 
-    def timing(self, phase: str) -> contextlib.AbstractContextManager[None]: ...
+    def timing(self, phase: str) -> contextlib.AbstractContextManager[None]:
+        """Add the duration of a block to a phase."""
 
 
 class Peer:
