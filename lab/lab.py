@@ -104,9 +104,9 @@ class Delays:
 
     @property
     def elastic_ip_injected_ms(self) -> int:
-        """The same for an Elastic IP: describe, disassociate, associate, replace a route, and the slower change."""
+        """The same for an Elastic IP: describe, write the address and the routes at once, and the slower change."""
         changes = (self.reassign if each is None else each for each in (self.association, self.route))
-        return round((4 * self.api + max(changes)) * 1000)
+        return round((2 * self.api + max(changes)) * 1000)
 
     def __str__(self) -> str:
         told = f"API {self.api * 1000:.0f} ms, detach {self.detach:g} s, attach {self.attach:g} s, link {self.link:g} s"
@@ -192,6 +192,7 @@ class Lab:
         self._claim()
         purge(self.settings.name)
         self.state.mkdir(parents=True, mode=0o700)
+        OUT.mkdir(exist_ok=True)
         image.ensure(self.settings.release)
         self.fabric.up()
         self.aws.start()

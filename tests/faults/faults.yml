@@ -778,6 +778,15 @@ A5-answer-lost:
   expect: {moves: 1, holder: peer, outage: detection + move + 5}
   eni: {vary: {action: [AttachNetworkInterface, DetachNetworkInterface]}, expect: {outage: detection + move + 20}}
 
+A5-answer-lost-in-swap:
+  title: The standby may not write its marker tag, and the response to DisassociateAddress is lost
+  skip: {eni: *eip_calls}
+  steps:
+    - api: {at: standby, action: CreateTags, what: error, code: UnauthorizedOperation, and_next: true}
+    - api: {at: standby, action: DisassociateAddress, what: drop-after, count: 1, and_next: true}
+    - power_cut: {at: holder, for: 1, until: flowing, within: 40}
+  expect: {moves: 1, holder: peer, outage: detection + move + 20}
+
 # The standby polls until EC2 shows its write.
 A6-stale-reads:
   title: EC2 reads are several seconds stale during a failover
@@ -844,6 +853,15 @@ A8-denied-once-at-takeover:
     - power_cut: {at: holder, for: 1, until: flowing, within: 30}
   expect: {moves: 1, holder: peer, outage: detection + move + 10}
   eni: {vary: {action: [DetachNetworkInterface, AttachNetworkInterface]}}
+
+A8-denied-once-in-swap:
+  title: The standby may not write its marker tag, and EC2 denies DisassociateAddress once
+  skip: {eni: *eip_calls}
+  steps:
+    - api: {at: standby, action: CreateTags, what: error, code: UnauthorizedOperation, and_next: true}
+    - api: {at: standby, action: DisassociateAddress, what: error, code: UnauthorizedOperation, count: 1, and_next: true}
+    - power_cut: {at: holder, for: 1, until: flowing, within: 50}
+  expect: {moves: 1, holder: peer, outage: detection + move + 30}
 
 # The denial outlasts the start action, so the active node has to write the route later.
 A8-route-denied-at-takeover:

@@ -12,7 +12,7 @@ from tests.simulation.ec2 import DELETED, FOREIGN, IN_GAP
 
 RECOVERY_SECONDS, STABLE_SECONDS = 30.0, 10.0  # until NAT must be back, and how long the run continues after that
 LASTING_RECOVERY_SECONDS, LASTING_STABLE_SECONDS = 60.0, 30.0  # the same with a gray failure or a lasting EC2 fault
-SECOND_CHANCE_SECONDS = 60.0  # the extra time if the standby's own path has failed before
+RETRY_WAIT_SECONDS = 60.0  # the extra time if the standby's own path has failed before
 # A node counts as healthy once it has been active and unimpaired for this long, plus the time that its lease needs
 # to reach the peer: EC2's staleness and CALLS_IN_FLIGHT calls.
 HEALTHY_SECONDS, CALLS_IN_FLIGHT = 5.0, 4
@@ -54,7 +54,7 @@ class Rules:
         if scenario.has_lasting_fault:
             self._recovery, self._stable = LASTING_RECOVERY_SECONDS + scenario.stale[1], LASTING_STABLE_SECONDS
         if sum(len(fault.nodes) for fault in scenario.faults if fault.kind == "path failure") > 1:
-            self._recovery += SECOND_CHANCE_SECONDS
+            self._recovery += RETRY_WAIT_SECONDS
         profile = world.profile  # AWS's own delays, with the four writes of a compare-and-swap failover
         self._recovery += 4 * profile.write_seconds + profile.flow_spread_seconds + profile.move_gap_seconds
         self._recovery += scenario.propagation

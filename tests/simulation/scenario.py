@@ -150,10 +150,12 @@ def _interrupted_swap(dice, scenario):
 def _late_write(dice, scenario):
     """The standby's first write arrives minutes late. The active node returns before or after the second one."""
     action = dice.choice(["AssociateAddress", "AssociateAddress", "DisassociateAddress"])
-    swaps = action == "DisassociateAddress"
-    late = Fault("api", "b", 12 if swaps else 4, latency=dice.uniform(60, 360), action=action)
-    pause = Fault("pause", seconds=dice.uniform(3, 10) + 6 * swaps)
-    return _before(scenario, *[NO_MARKS] * swaps, late, pause, kept=0)
+    late = Fault("api", "b", 4, latency=dice.uniform(60, 360), action=action)
+    pause = Fault("pause", seconds=dice.uniform(3, 10))
+    if action == "AssociateAddress":
+        return _before(scenario, late, pause, kept=0)
+    # Only a node without marks makes the compare-and-swap, and it waits for the reads first.
+    return _before(scenario, NO_MARKS, late._replace(seconds=12), pause._replace(seconds=pause.seconds + 6), kept=0)
 
 
 def _gray_failure(dice, scenario):

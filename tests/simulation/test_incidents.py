@@ -199,7 +199,8 @@ def test_two_failed_nodes_are_tried_at_growing_intervals(run):
     ids=["an earlier failure", "a switchover in an outage", "an outage in a switchover"],
 )
 def test_a_record_of_a_path_failure_prevents_no_failover(run, faults):
-    world = run(*faults, checks_rules=False)  # the target of a switchover mistakes a shared outage for its own fault
+    is_rolled_back = faults[0] == SWITCHOVER  # its target mistakes the shared outage for its own fault
+    world = run(*faults, checks_rules=not is_rolled_back)
     assert owners(world)[-1] != faults[-1].nodes
     assert downtime(world) < sum(fault.seconds for fault in faults[:-1]) + 60
 

@@ -2,8 +2,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Simulate a failover's one write of the Elastic IP when it is slow, refused or late, and with a peer of 660631d7."""
 
+from collections import Counter
+
 import pytest
 
+from evernat.aws.hedging import HEDGE_SECONDS
 from lab.profiles import PROFILES
 from lab.released import NoHistory
 from tests.simulation.ec2 import FOREIGN
@@ -44,7 +47,9 @@ def test_a_power_cut_costs_two_writes(monkeypatch, write, limit, tables):
     monkeypatch.setitem(PROFILES, "slow", PROFILES["default"]._replace(write_seconds=write - 0.1))
     world = run(CRASH, profile="slow", tables=tables)
     assert world.rules.downtime["a"] <= limit
-    assert [action for _at, _node, action in world.calls].count("DisassociateAddress") == 0
+    calls = Counter(action for _at, _node, action in world.calls)
+    assert calls["DisassociateAddress"] == 0
+    assert calls["ReplaceRoute"] == tables * (2 if write > HEDGE_SECONDS[0] else 1)  # an overdue one is repeated
 
 
 @EACH_PROFILE
@@ -70,6 +75,17 @@ def test_the_routes_are_not_returned_over_an_operators_change():
     change = Fault("operator moves route", after=4)
     world = run(failing("throttled"), PAUSE._replace(seconds=8), change, tables=2)
     assert place(world) == ["a", FOREIGN, "a"]
+
+
+def test_returning_the_routes_does_not_forget_an_operators_route():
+    """The next failover cannot read the routes, and relies on their last known state."""
+    unreadable = Fault("api", "b", 60, after=12, failure="unavailable", action="DescribeRouteTables")
+    pause = PAUSE._replace(seconds=8, after=10)
+    world = run(
+        Fault("operator moves route"), failing("throttled", 20), pause, unreadable, CRASH._replace(after=5), tables=2
+    )
+    assert any(state["eni"] == "a" and "b" in state["routes"].values() for _at, state in world.services["a"].history)
+    assert place(world) == ["b", FOREIGN, "b"]
 
 
 @EACH_PROFILE

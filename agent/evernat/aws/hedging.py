@@ -62,6 +62,10 @@ class ApiHealth:
         self.errors += 1
         self.lost += is_lost
 
+    def record_abandoned(self) -> None:
+        """Record an unanswered repetition. EC2 may carry it out, although it rejected the first request."""
+        self.lost += 1
+
 
 class _Attempt:
     """One request on its own connection."""
@@ -162,7 +166,7 @@ class HedgedEc2:
         if winner is not first:
             self._health.record_error(is_lost=True)
         elif latest is not first and isinstance(first.outcome, Exception):
-            self._health.lost += 1  # EC2 has rejected the request, but may carry out its repetition
+            self._health.record_abandoned()
         return winner
 
     def _send(self, parameters: Mapping[str, str], timeout: float, finished: queue.SimpleQueue[_Attempt]) -> _Attempt:

@@ -32,6 +32,7 @@ if TYPE_CHECKING:
 CLUSTER_PACKAGE_PATTERNS = ("^corosync$", "^pacemaker", "^conntrackd$")  # their maintainer scripts restart the daemons
 APT_CONFIG_FILE = "/run/evernat-apt.conf"  # apt reads it first (APT_CONFIG)
 PENDING_UPGRADES_FILE = snapshot.PENDING_UPGRADES_FILE  # file that lists the pending upgrades
+LIST_SECONDS = 60.0  # timeout for apt to list them
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -40,7 +41,7 @@ def main(arguments: Sequence[str]) -> int:
             _write(APT_CONFIG_FILE, settings(all(map(may_restart, snapshot.take(True)))))
         elif arguments == ["tell"]:
             _write(needs_restart.OUTDATED_PIDS_FILE, needs_restart.format_outdated_pids())
-            deferred = cluster_packages(upgrades.simulate_upgrade().packages)
+            deferred = cluster_packages(upgrades.simulate_upgrade(LIST_SECONDS).packages)
             _write(PENDING_UPGRADES_FILE, "".join(f"{name}\n" for name in deferred))
         elif arguments == ["boot"]:
             print("".join(f"{reason}\n" for reason in needs_restart.reasons(needs_restart.processes())), end="")

@@ -124,7 +124,9 @@ def prove(name: str, is_home: bool) -> None:
     if problem := _watch_forwarding():
         has_handed_back = _hand_back(name)
         _record_failure(service_ids, problem)
-        outcome = "" if has_handed_back else ". It is still active, because no other node took the traffic back"
+        outcome = (
+            "" if has_handed_back else ". It may still be active, because the switchover to another node has failed"
+        )
         raise StepError(f"{NOT_FORWARDED}: {problem}{outcome}")
     for service_id in service_ids:
         if path_failure.read(service_id).startswith(NOT_FORWARDED):

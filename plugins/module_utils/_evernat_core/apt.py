@@ -119,9 +119,9 @@ def run(argv: Sequence[str], seconds: float = COMMAND_SECONDS) -> subprocess.Com
         return subprocess.CompletedProcess(argv, NOT_FINISHED, "", f"{argv[0]}: {error}")
 
 
-def query(argv: Sequence[str], failure: str) -> str:
+def query(argv: Sequence[str], failure: str, seconds: float = COMMAND_SECONDS) -> str:
     """Return the output of a query. Raise PackageError with `failure` and the reason."""
-    done = run(argv)
+    done = run(argv, seconds)
     if done.returncode:
         raise PackageError(f"{failure}: {error_of(done)}")
     return done.stdout

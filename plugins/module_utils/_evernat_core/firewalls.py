@@ -259,6 +259,9 @@ class Rule(NamedTuple):
     def lets(self, protocol: str) -> bool:
         return self.protocol == EVERY_PROTOCOL or self.protocol in PROTOCOL_NAMES[protocol]
 
+    def lets_port(self, protocol: str, port: int) -> bool:
+        return self.lets(protocol) and bool(self.ports & (1 << port))  # one bit for each port
+
 
 def rules(groups: Iterable[AwsObject], egress: bool = False, version: int = 4) -> list[Rule]:
     """Return the combined rules of the groups for an IP version, as they apply to an ENI that has all of them."""

@@ -119,17 +119,17 @@ def check(apt: Apt, required: Iterable[str] = (), cause: str = "") -> None:
         raise PackageError(f"has lost {_some(removed)} during the installation{because}")
 
 
-def simulate_upgrade() -> Plan:
+def simulate_upgrade(seconds: float = COMMAND_SECONDS) -> Plan:
     """Return the largest upgrade that removes no required package. Needs no lock. Raises PackageError."""
-    simulated = _simulate(FULL_UPGRADE)
+    simulated = _simulate(FULL_UPGRADE, seconds)
     spared = _required(_names("Remv", simulated))
     if spared:
-        return Plan(UPGRADE_WITHOUT_REMOVALS, _names("Inst", _simulate(UPGRADE_WITHOUT_REMOVALS)), spared)
+        return Plan(UPGRADE_WITHOUT_REMOVALS, _names("Inst", _simulate(UPGRADE_WITHOUT_REMOVALS, seconds)), spared)
     return Plan(FULL_UPGRADE, _names("Inst|Remv", simulated), [])
 
 
-def _simulate(arguments: list[str]) -> str:
-    return query([*APT_GET, "--simulate", *arguments], "could not list its updates")
+def _simulate(arguments: list[str], seconds: float) -> str:
+    return query([*APT_GET, "--simulate", *arguments], "could not list its updates", seconds)
 
 
 def _names(actions: str, simulated: str) -> list[str]:

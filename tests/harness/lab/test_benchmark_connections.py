@@ -24,7 +24,7 @@ def run(outage: int, idle: int = 0, version: str = TREE, **changes: int) -> dict
 
 
 def test_the_default_delays_are_those_of_the_readme() -> None:
-    assert delays_of(main.parse(["connections"])).elastic_ip_injected_ms == 2400
+    assert delays_of(main.parse(["connections"])).elastic_ip_injected_ms == 2200
 
 
 def test_runs_at_the_targets_pass() -> None:

@@ -245,7 +245,7 @@ def test_the_roles_timings_are_numbers() -> None:
 
 
 def test_the_targets_of_elastic_ip_failover() -> None:
-    assert Delays(api=0.1, association=2.0, reassign=1.0).elastic_ip_injected_ms == 2400
+    assert Delays(api=0.1, association=2.0, reassign=1.0).elastic_ip_injected_ms == 2200
     good = [Run("eip", POWER_CUT, n, "", ms, probes_lost=400) for n, ms in enumerate((4300, 4500, 9000))]
     assert missed_targets([*good, Run("eip", "switchover", 1, "", 0)], "eip", 4500) == []
     assert missed_targets([*good, Run("eip", "switchover", 1, "", 0, probes_lost=2, flows=3)], "eip", 4499) == [

@@ -72,7 +72,7 @@ def started_with(monkeypatch: pytest.MonkeyPatch, *arguments: str) -> Mock:
 
 def test_the_default_is_elastic_ip_failover(monkeypatch: pytest.MonkeyPatch) -> None:
     kind, settings, *_ = started_with(monkeypatch).call_args.args
-    assert (kind.topology, settings.delays.elastic_ip_injected_ms) == ("elastic_ip", 2400)
+    assert (kind.topology, settings.delays.elastic_ip_injected_ms) == ("elastic_ip", 2200)
     kind, settings, *_ = started_with(monkeypatch, "--topology=eni", "--link=1").call_args.args
     assert (kind.topology, settings.delays.injected_ms) == ("eni", 5800)
 

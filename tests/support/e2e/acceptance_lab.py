@@ -57,7 +57,6 @@ def user_on_lab(tool, folder, profile="default"):
         try:
             yield user, lab
         finally:
-            OUT.mkdir(exist_ok=True)
             for report in folder.glob("nat-test-*.md"):
                 shutil.copy(report, OUT)
         assert inventory(lab.client) == before

@@ -79,7 +79,6 @@ def vpc_on_lab(name: str, zones: int = 2, ipv6: bool = False) -> Iterator[Vpc]:
         lab.aws.settings.nat_gateway_delay = GATEWAY_SECONDS
         Pair(lab).install()
         yield Vpc(lab)
-        OUT.mkdir(exist_ok=True)
         for host in lab.hosts.values():
             if host.is_on():
                 (OUT / f"{lab.settings.name}-{host.key}.log").write_text(journal(host))

@@ -31,7 +31,7 @@ CLIENT_BLOCKED = " client-blocked"  # follows the URL if the source's simulated 
 MIN_PROPAGATION_SECONDS, MAX_PROPAGATION_SECONDS = 3.0, 30.0
 SILENT_SECONDS = 20.0  # the limit if no connection succeeds. It is shorter, because clients may have no NAT meanwhile.
 UNOBSERVED_SECONDS = 15.0  # the wait without a server
-RETURN_SECONDS = 6.0  # after a rollback, the address has left once no connection has succeeded for this long
+DEPARTURE_SECONDS = 6.0  # after a rollback, the address has left once no connection has succeeded for this long
 # A move may reach one flow after another, so this many connections in a row must succeed.
 REQUIRED_SUCCESSES = 10
 POLL_INTERVAL = 0.2  # seconds between test connections
@@ -83,7 +83,7 @@ def may_have_traffic(since_move: float, since_rollback: float, since_success: fl
         return False
     if since_success == math.inf and since_move < MAX_PROPAGATION_SECONDS:  # the move may have yet to take effect
         return True
-    return min(since_rollback, since_success) < RETURN_SECONDS
+    return min(since_rollback, since_success) < DEPARTURE_SECONDS
 
 
 def choose_server(settings: Settings) -> str:

@@ -74,7 +74,7 @@ class EarlyRoutes:
         client = self._deps.elastic_ip
         try:
             # A stale read still shows the peer. Any other target is an operator's.
-            targets = client.read_routes([route.table for route in self._writers], until.left())
+            targets = client.read_routes(self._settings.route_tables or [], until.left())
             cluster = self._settings.interface_id, self._peer_id
             ours = [route for route in self._writers if route in targets and targets[route].interface_id in cluster]
             if client.call_with_retries(client.describe, until.left()).interface_id == self._peer_id:
@@ -87,15 +87,15 @@ class EarlyRoutes:
 
     def _write(self, route: Route) -> None:
         interface_id = self._settings.interface_id
-        self._log("notice", step="route", **route.log_fields, interface=interface_id)
         if self._is_old():  # this node was paused
             return
+        self._log("notice", step="route", **route.log_fields, interface=interface_id)
         with contextlib.suppress(ApiError):
             self._deps.elastic_ip.put_route(route, interface_id, self._deps.api_health.overdue_after(ROUTE_SECONDS))
             self._written.add(route)
 
     def _return(self, until: Deadline, route: Route) -> None:
         client = self._deps.elastic_ip
-        self._log("notice", step="route", **route.log_fields, interface=self._peer_id)
         if until.left() > 0:
+            self._log("notice", step="route", **route.log_fields, interface=self._peer_id)
             client.call_with_retries(partial(client.put_route, route, self._peer_id), until.left())

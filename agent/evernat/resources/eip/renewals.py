@@ -36,8 +36,13 @@ class Renewals:
 
     @property
     def have_ended(self) -> bool:
-        wait_seconds = min(MAX_WAIT_SECONDS, RENEWAL_WAIT_SECONDS * WAIT_FACTOR ** max(0, min(self._losses, 9) - 1))
-        return bool(self._read_at - self._unchanged_since >= wait_seconds)
+        return self._read_at - self._unchanged_since >= self._wait_seconds()
+
+    def _wait_seconds(self) -> float:
+        seconds = RENEWAL_WAIT_SECONDS
+        for _loss in range(1, self._losses):  # the first loss does not prolong the wait
+            seconds = min(seconds * WAIT_FACTOR, MAX_WAIT_SECONDS)
+        return seconds
 
     def record(self, seen: Association, now: float) -> None:
         """Record a response. A new association after the wait shows that a live peer has taken the address back."""

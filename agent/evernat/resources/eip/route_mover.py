@@ -80,7 +80,8 @@ class RouteMover:
 
         def find() -> list[Route]:
             self._wait_for_read()
-            tables = [table for table in self._tables if table not in cutover.pending()]
+            pending = cutover.pending()
+            tables = [table for table in self._tables if table not in pending]
             return routes.leading_to(self._targets or {}, tables, DEFAULT_ROUTE_CIDR, [peer_id])
 
         self.early.begin(find, peer_id)

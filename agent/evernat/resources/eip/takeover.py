@@ -178,7 +178,7 @@ def _check_peer(state: State, view: View, delay: float = 0.0) -> State:
     if view.reading.location == FOREIGN:
         return _yield(state, view, OUTSIDE_CLUSTER_MESSAGE)
     if view.is_fenced:
-        return _displace(state, view, delay)
+        return _take(state, view, delay)
     if view.reading.location == WITH_PEER:
         return _go(state, PING, delay)
     return _check_claim(state, view, delay)  # the Elastic IP is on an ENI that this node had earlier
@@ -193,7 +193,7 @@ def _after_peer_check(state: State, view: View) -> State:
         return _yield(state, view, "that node has rejoined the cluster, and may be active")
     if view.peer == STOPPED and not view.has_found_peer:
         return _yield(state, view, "that node has claimed it, so it is active")
-    return _displace(state, view)
+    return _take(state, view)
 
 
 def _check_claim(state: State, view: View, delay: float = 0.0) -> State:
@@ -202,13 +202,13 @@ def _check_claim(state: State, view: View, delay: float = 0.0) -> State:
         return _yield(state, view, "that node has claimed it, so it is active")
     if view.reading.is_claimed or view.peer == SPLIT:
         return _go(state, CHECK_MEMBERSHIP, delay)
-    return _displace(state, view, delay)
+    return _take(state, view, delay)
 
 
 # --- writes
 
 
-def _displace(state: State, view: View, delay: float = 0.0) -> State:
+def _take(state: State, view: View, delay: float = 0.0) -> State:
     if view.reading.age > READ_VALID_SECONDS:
         return _restart(state, view, ApiError("Timeout", "the association was read too long ago"))
     is_fresh = view.reading.is_marked and state.reads != STALE
@@ -241,7 +241,7 @@ def _after_error(state: State, view: View, error: ApiError) -> State:
 def _after_failed_reassociation(state: State, view: View, error: ApiError) -> State:
     if error.stale:  # EC2 objects to the peer's association or instance, so that association must end first
         return _restart(state._replace(method=DISASSOCIATE), view, error)
-    return _displace_again(state, view, error)
+    return _take_again(state, view, error)
 
 
 def _after_failed_disassociation(state: State, view: View, error: ApiError) -> State:
@@ -250,10 +250,10 @@ def _after_failed_disassociation(state: State, view: View, error: ApiError) -> S
         return _associate(state, denial=error)
     if error.lost or error.stale:
         return _associate(state)
-    return _displace_again(state, view, error)
+    return _take_again(state, view, error)
 
 
-def _displace_again(state: State, view: View, error: ApiError) -> State:
+def _take_again(state: State, view: View, error: ApiError) -> State:
     """Repeat a write that a busy EC2 has rejected. A read before each attempt would take the longest."""
     if error.busy and (view.is_fenced or state.reads != BEFORE_ERRORS):
         delay = view.backoff(state.retries + 1)

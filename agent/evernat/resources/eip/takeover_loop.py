@@ -28,13 +28,13 @@ if TYPE_CHECKING:
     from evernat.resources.eip.settings import Settings
     from evernat.util.deadline import Deadline
 
-DISPLACE_SECONDS = 3.0  # timeout of the call that ends the peer's association, unless EC2 is slow
+TAKE_SECONDS = 3.0  # timeout of the call that ends the peer's association, unless EC2 is slow
 # If the peer could start instead, a start gives up after this many seconds of errors. The limit grows with each start.
 GIVE_WAY_SECONDS = 5.0
 MARK_CALLS = 3  # the calls from the watcher's mark to the end of the start's first read
 
 
-class Mover(Protocol):
+class MoveContext(Protocol):
     """What the loop shares with the rest of the move. See EipMover."""
 
     instance_id: str
@@ -76,7 +76,7 @@ class Peer:
 class TakeoverLoop:
     """The attempts of one start. Create it as the start begins, while the watcher's flags still apply."""
 
-    def __init__(self, mover: Mover, settings: Settings, deps: Dependencies) -> None:
+    def __init__(self, mover: MoveContext, settings: Settings, deps: Dependencies) -> None:
         self._mover = mover
         self._settings = settings
         self._deps = deps
@@ -150,15 +150,21 @@ class TakeoverLoop:
         self._mover.log("debug", step=state.step, seen=str(self._seen))
         if state.delay:
             self._deps.clock.sleep(state.delay)
-        if state.step in takeover.AFTER_READS or (state.step == takeover.DONE and self._seen.leads_to(*self._address)):
+        if self._needs_routes_soon(state.step):
             self._mover.routes.prefetch()
         self._state = state
         return state
 
+    def _needs_routes_soon(self, step: str) -> bool:
+        """Return whether the routes may be written after this step, so that their read should begin."""
+        if step == takeover.DONE:
+            return self._seen.leads_to(*self._address)  # no write has preceded this step
+        return step in takeover.AFTER_READS
+
     def _perform(self, state: State, until: Deadline) -> None:
         """Carry out a step. Raise ApiError."""
         timeout = min(CALL_SECONDS, until.left())
-        displace_timeout = min(timeout, self._deps.api_health.overdue_after(DISPLACE_SECONDS))
+        take_timeout = min(timeout, self._deps.api_health.overdue_after(TAKE_SECONDS))
         if state.step in (takeover.READ, takeover.READ_WITHOUT_MARK):
             self._read(timeout)
         elif state.step == takeover.READ_FRESH:
@@ -168,9 +174,9 @@ class TakeoverLoop:
         elif state.step == takeover.CHECK_MEMBERSHIP:
             self._has_found_peer = self._peer.is_member()
         elif state.step == takeover.REASSOCIATE:
-            self._reassociate(displace_timeout)
+            self._reassociate(take_timeout)
         elif state.step == takeover.DISASSOCIATE:
-            self._disassociate(displace_timeout)
+            self._disassociate(take_timeout)
         elif state.step == takeover.ASSOCIATE:
             self._associate(timeout, is_retry=state.retries > 0)
         else:
@@ -195,16 +201,16 @@ class TakeoverLoop:
         is_from_peer = self._seen.private_ip == self._settings.peer_ip
         if is_from_peer and not (self._mover.failed or self._deps.api_health.errors):  # else the call may well fail
             self._mover.routes.write_early(self._seen.interface_id)
-        self._log_displacement(step="associate", interface=interface_id, address=private_ip)
+        self._log_write(step="associate", interface=interface_id, address=private_ip)
         with self._mover.timing("associate"), self._recording_late_write(HERE):
             self._client.reassociate(interface_id, private_ip, timeout)
 
     def _disassociate(self, timeout: float) -> None:
-        self._log_displacement(step="disassociate")
+        self._log_write(step="disassociate")
         with self._mover.timing("disassociate"), self._recording_late_write(UNASSOCIATED):
             self._client.disassociate(self._seen.association_id, timeout)
 
-    def _log_displacement(self, **fields: str) -> None:
+    def _log_write(self, **fields: str) -> None:
         seen = self._seen
         self._mover.log("notice", **fields, association=seen.association_id, previous=seen.instance_id or None)
 

@@ -132,16 +132,16 @@ def _in_vpc(settings: Settings, reader: vpc.Reader, own: AwsObject, is_traced: b
     gaps += firewalls.groups_of_interface(groups, ()) if groups else []
     if reason := "; ".join(gap.text for gap in gaps if gap.cuts_off):
         return reason
-    if is_traced and _block_trace(settings, groups):
+    if is_traced and _groups_block_trace(settings, groups):
         return "the security groups of its ENI block the server that evernat trace tests, so a failure proves nothing"
     return ""
 
 
-def _block_trace(settings: Settings, groups: list[AwsObject]) -> bool:
+def _groups_block_trace(settings: Settings, groups: list[AwsObject]) -> bool:
     """Return whether the groups' outbound rules leave out AWS's public servers, as if they allow only partners."""
     ports = [address_of(url)[1] for url in (ec2_endpoint(settings.endpoint, settings.region), FALLBACK_URL)]
     outbound = firewalls.rules(groups, egress=True)
-    allowed = [rule.cidr for rule in outbound if rule.lets(firewalls.TCP) and any(rule.ports >> n & 1 for n in ports)]
+    allowed = [rule.cidr for rule in outbound if any(rule.lets_port(firewalls.TCP, port) for port in ports)]
     if not outbound or any(cidr is None or cidr.prefixlen == 0 for cidr in allowed):  # None may be a prefix list
         return False
     server = _find_server(settings, _primary_address(settings))

@@ -6,7 +6,7 @@ The active node has failed if forwarding.py has diagnosed that clients get no re
 optional `path_targets`. The nodes then agree through the Pacemaker node attribute `path`:
 
 1. The active node reports FAILING or LOST, and records the failure (state/path_failure.py).
-2. The standby reports GOOD if standby_path.py finds no objection. With such a record, it first waits (SecondChance).
+2. The standby reports GOOD if standby_path.py finds no objection. With such a record, it first waits (RetryWait).
 3. The active node confirms that it still fails, and releases the service.
 
 An outage that the standby can see thus causes no failover, and a fault that follows the traffic causes fewer and fewer.
@@ -58,7 +58,7 @@ LOST_ROUNDS = 5  # consecutive failures before the active node reports LOST
 GOOD_ROUNDS = 5  # consecutive successes before the standby reports GOOD
 RELEASE_SECONDS = 30.0  # the longest time for which a releasing node stays barred, if its peer does not take over
 MAX_RETRY_SECONDS = 600.0  # a release that moved nothing is repeated at doubling intervals, up to this one
-SECOND_CHANCE_SECONDS = 60.0  # a node that has failed is tried again after this long, which doubles in the same way
+RETRY_WAIT_SECONDS = 60.0  # a node that has failed is tried again after this long, which doubles in the same way
 # Time between the standby's checks, and between the traces that may clear a record. It is a quarter of the time for
 # which they have been repeated, within these limits.
 MIN_RECHECK_SECONDS, MAX_RECHECK_SECONDS = 4.0, 20.0
@@ -192,7 +192,7 @@ class Recheck:
         return True
 
 
-class SecondChance:
+class RetryWait:
     """When a standby with a record of a path failure may take over again. Only traffic shows whether it has recovered.
 
     The wait begins when the node stops being active, or when the watcher starts. It doubles with each failed attempt.
@@ -200,11 +200,16 @@ class SecondChance:
 
     def __init__(self, now: float) -> None:
         self._since = now
-        self._seconds = SECOND_CHANCE_SECONDS
+        self._seconds = RETRY_WAIT_SECONDS
         self._is_offered = False
 
     def is_due(self, now: float) -> bool:
         return now - self._since >= self._seconds
+
+    def reset(self) -> None:
+        """End the doubling, because traffic passes on this node."""
+        self._seconds = RETRY_WAIT_SECONDS
+        self._is_offered = False
 
     def record_offer(self) -> None:
         self._is_offered = True
@@ -248,7 +253,7 @@ class UplinkCheck:
         self._last: Round | None = None  # since this node became active or standby
         self._objection: str | None = None
         self._recheck = Recheck()
-        self._second_chance = SecondChance(now())
+        self._retry_wait = RetryWait(now())
         self._has_published = False
         self._last_warning = ""
 
@@ -266,7 +271,7 @@ class UplinkCheck:
         if peer_is_active and not here:
             self._health.end_release()
         if self._here and not here:
-            self._second_chance.record_stop(now)
+            self._retry_wait.record_stop(now)
         if here != self._here:
             self._here, self._last, self._objection, self._recheck = here, None, None, Recheck()
         if diagnosis != self._diagnosis:  # record it before an operator can react to it
@@ -335,7 +340,7 @@ class UplinkCheck:
         result.is_asked = peer_state in (LOST, FAILING)
         if not result.is_asked or result.answered is False:
             return
-        if result.has_failed and not self._second_chance.is_due(self._now()):
+        if result.has_failed and not self._retry_wait.is_due(self._now()):
             result.objection = "client traffic failed on this node, and has not passed here since"
         elif self._last and self._last.is_asked and self._recheck.begin_if_due(self._now()):
             result.objection = self._node.objection(is_traced=peer_state != LOST)
@@ -350,9 +355,9 @@ class UplinkCheck:
             self._health.count(result.answered)
         if here and not result.has_failed:
             self._health.recover()
-            self._second_chance = SecondChance(now)
+            self._retry_wait.reset()
         if result.has_failed and result.objection == "":
-            self._second_chance.record_offer()
+            self._retry_wait.record_offer()
         value = self._active_state() if here else self._standby_state(result)
         if value is not None:
             self._has_published = True

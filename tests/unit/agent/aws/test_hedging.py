@@ -78,7 +78,7 @@ def test_an_abandoned_request_is_discarded_by_the_kernel():
 @pytest.mark.parametrize(
     ("write", "arguments"), [("disassociate", ["eipassoc-1"]), ("reassociate", ["eni-1", "10.0.1.4"])]
 )
-def test_a_call_that_displaces_the_peer_is_never_repeated(hanging, write, arguments):
+def test_a_call_that_takes_the_address_from_the_peer_is_never_repeated(hanging, write, arguments):
     connect = Mock()
     client = Client(HedgedEc2(hanging, connect, ApiHealth(), DELAYS), "eipalloc-1")
     with pytest.raises(ApiError, match="Timeout"):

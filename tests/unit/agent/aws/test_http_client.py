@@ -9,6 +9,7 @@ import io
 import socket
 import threading
 import time
+from functools import partial
 from pathlib import Path
 from typing import Any
 from unittest.mock import Mock
@@ -18,7 +19,7 @@ from hypothesis import given
 
 from _evernat_core.api import ApiError
 from evernat.aws import http_client, resolver
-from evernat.aws.http_client import HttpClient, Response
+from evernat.aws.http_client import HttpClient, Response, _Connection
 from tests.support.node.malformed import broken, outcome
 
 PLAIN = b"HTTP/1.1 200 OK\r\nDate: Mon, 23 Nov 2026 01:00:00 GMT\r\nContent-Length: 4\r\n\r\n<a/>"
@@ -65,13 +66,17 @@ def test_a_connection_that_has_failed_is_broken_off_and_not_used_again(
 ) -> None:
     """A late answer to one request would be taken for that of the next."""
     made = [Mock(**{"request.side_effect": error}) for _unused in range(2)]
-    made[1].sock.shutdown.side_effect = OSError("not connected")
+    for connection in made:
+        connection.abort = partial(_Connection.abort, connection)
+        connection.close.side_effect = partial(setattr, connection, "sock", None)
+    sockets = [connection.sock for connection in made]
+    sockets[1].shutdown.side_effect = OSError("not connected")
     server = HttpClient("http://127.0.0.1:9", "the server")
     monkeypatch.setattr(server, "_connect", Mock(side_effect=made))
-    for connection in made:
+    for connection, sock in zip(made, sockets):
         with pytest.raises(ApiError):
             server.request("GET", "/", {}, b"", 30.0)
-        assert (connection.request.call_count, connection.abort.called) == (1, True)
+        assert (connection.request.call_count, sock.shutdown.call_count) == (1, 1)
 
 
 def test_a_connection_that_is_kept_has_the_time_of_each_request() -> None:

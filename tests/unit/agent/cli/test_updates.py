@@ -13,7 +13,6 @@ from unittest.mock import Mock
 import pytest
 
 from _evernat_core import upgrades
-from _evernat_core.apt import COMMAND_SECONDS
 from evernat.cli import updates
 from evernat.health import catalog, needs_restart, snapshot, troubles
 from evernat.watcher.decision import ELSEWHERE
@@ -56,7 +55,7 @@ def test_the_list_for_apt_and_the_deferred_packages(
         monkeypatch.setattr(updates, name, str(tmp_path / name))
     monkeypatch.setattr(needs_restart, "OUTDATED_PIDS_FILE", str(tmp_path / "OUTDATED_PIDS_FILE"))
     monkeypatch.setattr(snapshot, "take", lambda _is_root: [seen("nat-a")])
-    monkeypatch.setattr(upgrades, "_simulate", lambda _arguments: SIMULATED)
+    monkeypatch.setattr(upgrades, "_simulate", lambda _arguments, _seconds: SIMULATED)
     assert updates.main(["hold"]) == updates.main(["tell"]) == 0
     assert '"^corosync$"; "^pacemaker"; "^conntrackd$";' in (tmp_path / "APT_CONFIG_FILE").read_text()
     assert (tmp_path / "PENDING_UPGRADES_FILE").read_text().split() == ["corosync", "pacemaker-cli-utils"]
@@ -187,10 +186,11 @@ def test_deferred_upgrades_are_remembered_when_apt_fails(
     assert (updates.main(["tell"]), (host / "PENDING_UPGRADES_FILE").read_text()) == (1, "corosync\n")
 
 
-def test_apt_gets_the_nodes_environment_and_a_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_apt_gets_the_nodes_environment_and_a_timeout(host: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(updates, "PENDING_UPGRADES_FILE", str(host / "PENDING_UPGRADES_FILE"))
     run = Mock(return_value=subprocess.CompletedProcess([], 0, "", ""))
     monkeypatch.setattr(subprocess, "run", run)
-    upgrades.simulate_upgrade()
+    assert updates.main(["tell"]) == 0
     given = run.call_args.kwargs
-    assert (given["stdin"], given["timeout"]) == (subprocess.DEVNULL, COMMAND_SECONDS)
+    assert (given["stdin"], given["timeout"]) == (subprocess.DEVNULL, 60)
     assert given["env"]["PATH"].startswith(os.environ["PATH"])

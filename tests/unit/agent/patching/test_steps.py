@@ -24,4 +24,4 @@ def test_a_failed_proof_reports_whether_the_traffic_has_left(monkeypatch, exit_c
     monkeypatch.setattr(steps, "RETRY_SECONDS", 0)
     with pytest.raises(steps.StepError, match=steps.NOT_FORWARDED) as failure:
         steps.prove("nat-b", is_home=False)
-    assert ("It is still active" in str(failure.value)) == bool(exit_code)
+    assert ("It may still be active" in str(failure.value)) == bool(exit_code)
