@@ -159,7 +159,7 @@ class Connection:
         if action == "DescribeAddresses":
             return _address_xml(service.name, service.read())
         if action == "DescribeRouteTables":
-            return _tables_xml(service.read())
+            return _tables_xml(service.read(), parameters.values())
         if action == "CreateTags":
             service.change(tags={**before["tags"], parameters["Tag.1.Key"]: parameters["Tag.1.Value"]})
         elif action.endswith("Route"):
@@ -215,7 +215,7 @@ def _address_xml(name, state):
     return _xml(addressesSet=_xml(item=item))
 
 
-def _tables_xml(state):
+def _tables_xml(state, wanted):
     def routes(table):
         eni = state["routes"][table]
         status = "blackhole" if eni == DELETED else "active"
@@ -223,5 +223,5 @@ def _tables_xml(state):
         if table in state["nat64"]:
             yield _xml(item=_xml(destinationIpv6CidrBlock=NAT64_PREFIX, networkInterfaceId=state["nat64"][table]))
 
-    tables = (_xml(routeTableId=table, routeSet="".join(routes(table))) for table in state["routes"])
+    tables = (_xml(routeTableId=table, routeSet="".join(routes(table))) for table in state["routes"] if table in wanted)
     return _xml(routeTableSet="".join(_xml(item=table) for table in tables))

@@ -79,7 +79,7 @@ def test_the_routes_are_not_returned_over_an_operators_change():
 
 def test_returning_the_routes_does_not_forget_an_operators_route():
     """The next failover cannot read the routes, and relies on their last known state."""
-    unreadable = Fault("api", "b", 60, after=12, failure="unavailable", action="DescribeRouteTables")
+    unreadable = Fault("api", "b", 60, after=8.5, failure="unavailable", action="DescribeRouteTables")
     pause = PAUSE._replace(seconds=8, after=10)
     world = run(
         Fault("operator moves route"), failing("throttled", 20), pause, unreadable, CRASH._replace(after=5), tables=2
