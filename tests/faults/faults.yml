@@ -147,14 +147,14 @@ H7-start-halted:
     - power_cut: {at: holder, until: flowing}
   expect: {moves: 1, holder: peer, outage: detection + fault + move}
 
-# EC2 refuses the attach or the association. The other instance is not active, so a later attempt takes over from it.
+# EC2 refuses the attach, or the watcher notices that the Elastic IP has left again. The other instance is not active, so a later attempt takes over from it.
 H7-start-overtaken:
   title: The standby's start action halts, and an operator gives the ENI or the Elastic IP back to the lost node
   steps:
     - agent_overtaken: {at: standby, and_next: true}
     - power_cut: {at: holder, until: flowing}
-  expect: {moves: 1, holder: peer, outage: detection + fault}
-  eni: {expect: {log: [AttachNetworkInterface answered \S+; lost the race]}}
+  expect: {moves: 2, holder: peer, outage: detection + fault}
+  eni: {expect: {moves: 1, log: [AttachNetworkInterface answered \S+; lost the race]}}
 
 H7-stop-halted:
   title: The stop action halts after its detach
