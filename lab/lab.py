@@ -13,6 +13,7 @@ import fcntl
 import ipaddress
 import json
 import logging
+import os
 import shutil
 import threading
 import time
@@ -224,6 +225,8 @@ class Lab:
         except BlockingIOError:
             claim.close()
             raise LabError(f"a lab called {self.settings.name} is running already: end it, or wait for it") from None
+        claim.truncate(0)
+        print(os.getpid(), file=claim, flush=True)  # for lab/up --down
         self._lock = claim
 
     def down(self) -> None:

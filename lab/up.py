@@ -8,6 +8,8 @@ Runs until Ctrl-C, or with --detach until --down. Prints how to run a command as
 from __future__ import annotations
 
 import argparse
+import contextlib
+import fcntl
 import os
 import shlex
 import signal
@@ -18,12 +20,12 @@ from pathlib import Path
 
 from lab.hosts.errors import HostError
 from lab.hosts.wait import wait_until
-from lab.lab import OUT, RUN, Lab, LabError, LabSettings
+from lab.lab import OUT, RUN, Lab, LabError, LabSettings, purge
 from lab.pair import Pair
 from lab.profiles import PROFILES, Profile
 from lab.vpc.fabric import SERVER_ADDRESSES
 
-UP_LIMIT, DOWN_LIMIT = 300.0, 60.0  # seconds
+UP_LIMIT = DOWN_LIMIT = 900.0  # seconds, enough for a busy machine
 COMMANDS = ("ansible", "ansible-galaxy", "ansible-inventory", "ansible-playbook")
 
 
@@ -31,6 +33,7 @@ def operator_script(lab: Lab) -> str:
     """Runs a command where the operator is, with his credentials: ansible-playbook, aws, ssh."""
     variables = {name: value for name, value in lab.operator.environment.items() if name != "PATH"}
     variables["AWS_DEFAULT_REGION"] = lab.aws.settings.region  # the only one that aws and boto3 ask for
+    variables["ANSIBLE_HOME"] = str(lab.operator.collections.parent)  # the caller's has no collection
     settings = " ".join(shlex.quote(f"{name}={value}") for name, value in variables.items())
     commands = Path(sys.executable).parent
     return f'#!/bin/sh\nPATH={commands}:$PATH\nexec ip netns exec {lab.operator_netns} env {settings} "$@"\n'
@@ -41,8 +44,10 @@ def write_commands(lab: Lab) -> Path:
     script = lab.state / "operator"
     folder = lab.state / "bin"
     folder.mkdir()
-    # What removes the lab must not run in it: its end is the end of all that does.
-    outside = f'case "$*" in */destroy.yml) exec {Path(sys.executable).parent}/ansible-playbook "$@" ;; esac\n'
+    # What creates or removes the lab must not run in it: its end is the end of all that does.
+    outside = (
+        f'case "$*" in */create.yml | */destroy.yml) exec {Path(sys.executable).parent}/ansible-playbook "$@" ;; esac\n'
+    )
     files = {folder / name: f'#!/bin/sh\n{outside}exec {script} {name} "$@"\n' for name in COMMANDS}
     for path, text in {**files, script: operator_script(lab)}.items():
         path.touch(mode=0o700)  # it holds credentials, if only of the lab
@@ -58,7 +63,6 @@ def stay(settings: LabSettings, profile: Profile) -> None:
     with Lab(settings) as lab:
         lab.aws.settings.adopt(profile)
         Pair(lab).install()
-        (lab.state / "pid").write_text(str(os.getpid()))
         operator = write_commands(lab)
         client = lab.fabric.namespace(lab.account.zones[0].client)
         print(f"The account is there. As its operator, for example:\n"
@@ -69,8 +73,29 @@ def stay(settings: LabSettings, profile: Profile) -> None:
         ended.wait()
 
 
+def running_pid(name: str) -> int | None:
+    """Return the process that has the lab's lock. A killed one has left only its files."""
+    try:
+        with (RUN / f"{name}.lock").open() as lock:
+            try:
+                fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+            except BlockingIOError:
+                return int(lock.read() or 0) or None
+    except FileNotFoundError:
+        pass
+    return None
+
+
 def detach(name: str, arguments: list[str]) -> None:
-    """Start a lab that outlives this command, and wait until it is there. LabError if it does not come."""
+    """Start a lab that outlives this command, unless it is running. Raise LabError if it does not become ready."""
+
+    def is_ready_or_gone() -> bool:
+        return not running_pid(name) or (RUN / name / "operator").exists()
+
+    wait_until(f"the lab {name} is ready or gone", is_ready_or_gone, UP_LIMIT, lambda: f"pid {running_pid(name)}")
+    if running_pid(name):
+        print(f"The lab {name} is running already.")
+        return
     OUT.mkdir(parents=True, exist_ok=True)
     log = OUT / f"{name}-up.log"
     with log.open("w") as sink:
@@ -88,13 +113,13 @@ def detach(name: str, arguments: list[str]) -> None:
 
 
 def down(name: str) -> None:
-    """End a lab, and wait until nothing of it is left. None is fine."""
-    try:
-        pid = int((RUN / name / "pid").read_text())
-        os.kill(pid, signal.SIGTERM)
-    except (FileNotFoundError, ProcessLookupError):
-        return
-    wait_until(f"the lab {name} is gone", lambda: not (RUN / f"{name}.lock").exists(), DOWN_LIMIT, lambda: f"pid {pid}")
+    """End a lab, and wait until nothing of it is left. It may be starting, ending, killed or absent."""
+    if pid := running_pid(name):
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGTERM)
+        wait_until(f"the lab {name} is gone", lambda: not running_pid(name), DOWN_LIMIT, lambda: f"pid {pid}")
+    purge(name)
+    (RUN / f"{name}.lock").unlink(missing_ok=True)
 
 
 def main() -> None:

@@ -8,4 +8,5 @@
     - name: Make an account with a VPC, a client and an internet
       ansible.builtin.command:
         argv: ["{{ playbook_dir }}/../../../lab/up", --name, molecule, --zones, "3", --detach]
-        creates: /run/evernat-lab/molecule/operator
+      register: lab_up
+      changed_when: "'running already' not in lab_up.stdout"
