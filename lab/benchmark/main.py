@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from lab.benchmark import (
+    assessment,
     calls,
     connections,
     egress,
@@ -53,6 +54,7 @@ class Benchmark(Protocol):
 DEFAULT = "takeover"
 BENCHMARKS: dict[str, Benchmark] = {
     DEFAULT: takeover,
+    "assessment": assessment,
     "calls": calls,
     "connections": connections,
     "egress": egress,

@@ -5,16 +5,21 @@
 from __future__ import annotations
 
 import itertools
+import subprocess
+import sys
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 import yaml
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks.variables import MAX_HOSTS
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import elastic_ips
 from botocore.exceptions import ClientError
 
 from _evernat_core import dependents
 from tools import assess
+from tools.acceptance import preflight
 
 ROOT = Path(__file__).parents[3]
 NOW, GIGABYTE = datetime.now(timezone.utc), 2**30
@@ -24,6 +29,7 @@ KEYS = {
     "describe_route_tables": "RouteTables",
     "describe_vpc_endpoints": "VpcEndpoints",
     "describe_vpcs": "Vpcs",
+    "describe_instance_type_offerings": "InstanceTypeOfferings",
 }
 
 
@@ -37,6 +43,8 @@ class Aws:
         internet = [{"DestinationCidrBlock": "0.0.0.0/0", "GatewayId": "igw-1"}]
         self.add("RouteTables", RouteTableId="rtb-main", Associations=[{"Main": True}], Routes=internet)
         for zone in "abc":
+            for each in assess.TYPES:
+                self.add("InstanceTypeOfferings", Location=zone, InstanceType=each.name)
             for kind in ("public", "private"):
                 self.add("Subnets", SubnetId=f"{kind}-{zone}", AvailabilityZone=zone)
             self.add(
@@ -65,7 +73,8 @@ class Aws:
             return [{KEYS[call]: [each]} for each in self.items[KEYS[call]]]
         metric = MetricDataQueries[0]["MetricStat"]["Metric"]
         values = self.metrics.get((metric["MetricName"], *(each["Value"] for each in metric["Dimensions"])), ())
-        return [{"MetricDataResults": [{"Timestamps": [at], "Values": [each]}]} for at, each in enumerate(values)]
+        times = (NOW - timedelta(minutes=each) for each in itertools.count(1))
+        return [{"MetricDataResults": [{"Timestamps": [at], "Values": [each]}]} for at, each in zip(times, values)]
 
     def describe_account_attributes(self, **options):
         return {"AccountAttributes": [{"AttributeValues": [{"AttributeValue": "5"}]}]}
@@ -192,6 +201,91 @@ def test_a_missing_s3_endpoint_and_other_routes_are_pointed_out(aws):
     assert "S3 gateway endpoint to rtb-b first" in aws.output()
     assert "does not manage the route 192.0.2.0/24 of rtb-a" in aws.output()
     assert aws.settings()["provision_nat64"] is True
+
+
+# --- The basis of the advice
+
+
+@pytest.mark.parametrize(("days", "sample"), [(2 / 24, "2 hours"), (3, "3 days"), (100, "14 days")])
+def test_the_sample_has_its_length_and_a_short_one_a_warning(aws, days, sample):
+    aws.gateway("a", "a", [0] * 110 + [2] * 10, days)
+    output = aws.output()
+    assert f"Sample: the last {sample}, with 20 GB." in output
+    assert ("too short for a reliable month: without traffic, you pay $36" in output) == (days < 7)
+
+
+@pytest.mark.parametrize(("even", "minutes", "advice"), [(0.025, 1, "Keep the gateway"), (0.5, 90, "2 x c6a.large")])
+def test_a_burst_that_decides_comes_with_the_cheaper_alternative(aws, even, minutes, advice):
+    aws.gateway("a", "a", [1] * minutes + [even] * (assess.MINUTES - minutes))
+    output = aws.output()
+    assert advice in output
+    assert f"$37 a month with t4g.small. Traffic exceeded its baseline of 0.128 Gbit/s for {minutes} minute" in output
+
+
+def test_a_gateway_without_a_default_route_does_not_look_unused(aws):
+    aws.gateway("a", "")
+    aws.items["RouteTables"][1]["Routes"].append({"DestinationCidrBlock": "198.51.100.0/24", "NatGatewayId": "nat-a"})
+    assert "Its routes: 198.51.100.0/24 of rtb-a. Its traffic in the sample: 500.0 GB." in aws.output()
+
+
+def test_only_a_type_that_both_azs_offer_is_recommended(aws):
+    aws.gateway("a", "ac", [3] * 3000)
+    assert aws.settings()["provision_instance_type"] == "c6a.large"
+    offers = aws.items["InstanceTypeOfferings"]
+    offers.remove({"VpcId": "vpc-1", "Location": "c", "InstanceType": "c6a.large"})
+    assert aws.settings()["provision_instance_type"] == "c6in.large"
+    assert "Not offered in all of the cluster's AZs: c6a.large." in aws.output()
+    offers[:] = [each for each in offers if each["Location"] != "c"]
+    assert "Keep the gateway: its AZs offer none of" in aws.output()
+    aws.denied = {"describe_instance_type_offerings"}
+    assert "Check that your AZs offer the instance type" in aws.output()
+
+
+def test_a_vpc_is_reported_before_the_next_one_is_read(aws):
+    aws.gateway("a", "a")
+    aws.gateway("b", "b", VpcId="vpc-2")
+    account = assess.Account(aws, aws)
+    lines = assess.format_lines(account, [], "ansible")
+    assert next(lines) == "# vpc-1"
+    aws.denied = {"get_metric_data"}
+    assert any("because get_metric_data failed" in line for line in lines)
+
+
+def test_the_copied_limits_agree_with_the_collection():
+    assert assess.MAX_INSTANCES == MAX_HOSTS
+    for pool, manager in itertools.product(({}, {"PublicIpv4Pool": "amazon"}, {"PublicIpv4Pool": "own"}), ("", "alb")):
+        addresses = [{**pool, "ServiceManaged": manager}]
+        expected = elastic_ips.count_against_quota(addresses)
+        assert assess.count_against_quota(addresses) == preflight.count_against_quota(addresses) == expected
+
+
+@pytest.mark.parametrize(
+    ("options", "arguments", "message"),
+    [(["-S"], [], "pip install boto3"), ([], ["--profile", "absent"], "(absent) could not be found")],
+)
+def test_a_failure_to_start_has_no_traceback(tmp_path, options, arguments, message):
+    command = [sys.executable, *options, ROOT / "tools/assess.py", *arguments]
+    environment = {"HOME": str(tmp_path), "AWS_EC2_METADATA_DISABLED": "true", "AWS_ENDPOINT_URL": "http://127.0.0.1:1"}
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=120, check=False)
+    assert (done.returncode, message in done.stderr, "Traceback" in done.stderr) == (1, True, False)
+
+
+# --- Clients that do not simply follow their default route
+
+
+def test_no_settings_if_a_table_uses_the_gateway_only_for_nat64(aws):
+    aws.gateway("a", "a")
+    aws.items["RouteTables"][2]["Routes"].append({"DestinationIpv6CidrBlock": "64:ff9b::/96", "NatGatewayId": "nat-a"})
+    assert ("No settings: rtb-b uses nat-a only for NAT64" in aws.output(), aws.settings()) == (True, None)
+
+
+@pytest.mark.parametrize("zones", ["a", "ab"])
+def test_clients_behind_a_firewall_are_served_only_by_a_single_egress_ip(aws, zones):
+    for zone in zones:
+        aws.gateway(zone, zone)
+    aws.items["RouteTables"][0]["Routes"].append({"DestinationCidrBlock": "10.0.8.0/24", "GatewayId": "vpce-1"})
+    assert ("No settings: 10.0.8.0/24 can reach nat-a through a firewall" in aws.output()) == (zones == "ab")
+    assert (aws.settings() is None) == (zones == "ab")
 
 
 # --- Clients behind a transit gateway
