@@ -35,7 +35,7 @@ from evernat.util.parsers import number
 from evernat.watcher.probes import Probes, pause
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Callable, Iterator, Sequence
     from typing import Any
 
     from evernat.health.snapshot import Snapshot
@@ -243,7 +243,25 @@ def report_lines(planned: Sequence[Move], options: Options, suggested: str = "")
         ]
     if not planned:
         return ["There is nothing to move."]
-    return [_describe_plan(move) if options.checks else _describe_result(move) for move in planned]
+    lines = [_describe_plan(move) if options.checks else _describe_result(move) for move in planned]
+    return [*lines, *_describe_failback(planned, options.checks)]
+
+
+def _describe_failback(planned: Sequence[Move], is_dry_run: bool) -> Iterator[str]:
+    """Say when the traffic returns to the preferred nodes that it has left, and how to prevent that."""
+    for move in planned:
+        state = move.seen.cluster
+        if not (state and state.home == move.old and (is_dry_run or move.holder == move.new)):
+            continue
+        if not state.home_after:
+            yield f"Automatic failback is off. To return the traffic to {move.old}, run: sudo evernat move"
+            continue
+        minutes, seconds = divmod(state.home_after, 60)
+        delay = f"{minutes} minutes" if minutes > 1 and not seconds else f"{state.home_after} s"
+        standby = f"sudo crm_standby --node {move.old}"
+        yield f"The traffic fails back once {move.old} has been ready for {delay}."
+        yield f"To prevent that, run: {standby} --update on"
+        yield f"{move.old} then takes no traffic, even in a failure, until you run: {standby} --delete"
 
 
 def _describe_plan(move: Move) -> str:

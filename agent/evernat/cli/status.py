@@ -204,12 +204,9 @@ def headline(seen: Snapshot, now: float) -> str:
     known = ", ".join(filter(None, addresses))
     what = f"{seen.service.whom}{f' ({known})' if known else ''}"
     if pair is None:
-        why = (
-            "Pacemaker does not respond here"
-            if seen.is_root
-            else "only root may query Pacemaker. Run: sudo evernat status"
-        )
-        return f"The active node for {what} is unknown: {why}."
+        if not seen.is_root:  # even the failover method is unknown
+            return "The active node is unknown: only root may query Pacemaker. Run: sudo evernat status."
+        return f"The active node for {what} is unknown: Pacemaker does not respond here."
     if not pair.holder:
         return f"{seen.pair}: {_between_holders(seen, pair, what, now)}."
     here = ", this node," if pair.holder == seen.name else ""

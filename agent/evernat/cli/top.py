@@ -21,7 +21,7 @@ from _evernat_core import transit
 from evernat.cli import option_parser, usage
 from evernat.egress import condition
 from evernat.health import snapshot
-from evernat.kernel import conntrack, data_path, translator
+from evernat.kernel import conntrack, data_path, syn_probe, translator
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from evernat.pacemaker.names import Service
     from evernat.resources.settings import Settings
 
-    Network = tuple[int, int, str]  # the first and last address (see `_number`), and the name of the service
+    Network = tuple[int, int, str | None]  # the first and last address (see `_number`), and the name of the service
 
 
 DONE, FAILED = 0, 3  # exit codes, as in `evernat status`
@@ -237,18 +237,23 @@ def connections_in(pieces: Iterable[bytes]) -> Iterator[Connection]:
 
 
 def networks_of(served: Iterable[tuple[Service, Settings]]) -> list[Network]:
-    """Return the client networks of these services. Raises OSError."""
-    found = []
+    """Return the client networks of these services, and then the health check's client, without one. Raises OSError."""
+    found: list[Network] = []
+    probes: list[int] = []
     for service, settings in served:
         path = data_path.DataPath(settings.data_path, settings.service_id)
-        lines = path.query("clients") + (path.query("ipv6-clients") if translator.is_enabled() else [])
+        ipv4_lines = path.query("clients")
+        lines = ipv4_lines + (path.query("ipv6-clients") if translator.is_enabled() else [])
         if not lines:
             raise OSError(f"{settings.data_path} does not list the client networks")
         for network, served_by in (line.split() for line in lines if len(line.split()) == 2):
             if not service.name or served_by == settings.private_ip:
                 cidr = ipaddress.ip_network(network, strict=False)
                 found.append((_number(cidr[0].packed), _number(cidr[-1].packed), service.name))
-    return found
+        if probe := syn_probe.client_address(ipv4_lines, settings.private_ip):
+            probes.append(_number(ipaddress.ip_address(probe).packed))
+    starts = {first for first, _last, _name in found}  # in a /31 or /32, the probe has a real client's address
+    return [*found, *((each, each, None) for each in probes if each not in starts)]
 
 
 def _number(address: bytes) -> int:

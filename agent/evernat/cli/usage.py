@@ -27,6 +27,12 @@ COMMANDS = {
     "measure": ("", "measure how long AWS takes to move the ENI or Elastic IP; without options, change nothing"),
     "version": ("", "show the release"),
 }
+# The words of the playbooks and the manual.
+SYNONYMS = {
+    **dict.fromkeys(("switchover", "failover", "failback", "drain"), "move"),
+    **dict.fromkeys(("verify", "health", "check"), "status"),
+    **dict.fromkeys(("upgrade", "update"), "patch"),
+}
 USAGE_LINES = [f"evernat {f'{name} {options}':17} {text}" for name, (options, text) in COMMANDS.items()]
 USAGE = "usage: {}\nExit code of status: 0 healthy, 1 warning, 2 critical, 3 unknown. Requires root.\n".format(
     "\n       ".join(USAGE_LINES)
@@ -70,4 +76,5 @@ def _problem(name: str, options: Sequence[str]) -> str:
         return ""
     if name in COMMANDS:
         return f"evernat {name} does not take '{' '.join(options)}'.\n\n"
-    return f"There is no command '{name}'.{_suggestion(name, COMMANDS, 'evernat ')}\n\n"
+    meant = SYNONYMS.get(name.lower(), name)
+    return f"There is no command '{name}'.{_suggestion(meant, COMMANDS, 'evernat ')}\n\n"

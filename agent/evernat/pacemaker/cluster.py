@@ -85,6 +85,7 @@ class Cluster:
     """The state of the cluster in Pacemaker, for one service.
 
     home: the node that is active when both are able to be; empty for a floating ENI.
+    home_after: the seconds for which that node must be ready before it requests failback; 0 if it never does.
     holder: the active node, or empty if there is none.
     is_shared: the other node runs the resource too, as it does until a switchover ends.
     since: when the holder's start finished (seconds since the epoch), or None if Pacemaker has no record.
@@ -103,6 +104,7 @@ class Cluster:
         self.service = service
         self.hosts: dict[str, Host] = {}
         self.home = service.name
+        self.home_after = 0
         self.holder = ""
         self.is_shared = False
         self.since: float | None = None
@@ -165,6 +167,8 @@ def parse(monitor: str, cib: str, service: Service = FLOATING_ENI, own_name: str
     cluster.accepts_move_requests = f"{service.resource}-where-{WANTED}" in rules
     if f"{service.resource}-{HOME_ID_SUFFIX}" in rules:
         cluster.home = rules[f"{service.resource}-{HOME_ID_SUFFIX}"].get("node", "")
+    delays = config.iterfind(f".//primitive[@id='{service.watcher}']//nvpair[@name='home_after']")
+    cluster.home_after = max((number(each.get("value", "")) or 0 for each in delays), default=0)  # the standby's is 0
     return cluster
 
 

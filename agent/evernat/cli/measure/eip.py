@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import time
+from functools import partial
 from typing import TYPE_CHECKING, Callable
 
 from _evernat_core.api import ApiError
@@ -12,7 +13,7 @@ from evernat.aws import resolver, session
 from evernat.aws.endpoint import address_of, ec2_endpoint
 from evernat.aws.imds import Metadata
 from evernat.cli.measure.base import CALL_SECONDS, POLL_INTERVAL, Refused
-from evernat.resources.eip import routes
+from evernat.resources.eip import claim_tags, routes
 from evernat.resources.eip.association import associate
 from evernat.resources.eip.client import Client
 from evernat.util.deadline import Deadline
@@ -32,6 +33,8 @@ STEP_DESCRIPTIONS = {
     "off": "from EC2's response until packets stop",
     "on": "from EC2's response until packets flow again",
     "route": "duration of the call that updates one route table",
+    "release": "duration of the DisassociateAddress call",
+    "tag": "duration of the CreateTags call, with which a failover begins",
 }
 
 
@@ -57,6 +60,7 @@ class Measurement:
         self.settings = settings
         self.client = client or Client(session.ec2_client(settings.region, settings.endpoint), settings.allocation_id)
         self.instance_type = "" if client else Metadata().item("instance-type", CALL_SECONDS)
+        self._instance_id = "" if client else Metadata().item("instance-id", CALL_SECONDS)
         self._flows = flows or self._reaches_ec2
         self._now = now
         self._sleep = sleep
@@ -83,17 +87,22 @@ class Measurement:
 
     def _move_off_and_on(self) -> dict[str, float]:
         settings = self.settings
-        self.client.disassociate(self._association(), CALL_SECONDS)
+        mark = claim_tags.mark(settings.allocation_id, self._instance_id, time.time())
+        tag = self._timed(partial(self.client.ask, mark, CALL_SECONDS))
+        release = self._timed(partial(self.client.disassociate, self._association(), CALL_SECONDS))
         off = self._until(False, TRAFFIC_STOP_SECONDS)
-        called = self._now()
-        self.client.associate(settings.interface_id, settings.private_ip, CALL_SECONDS)
-        call = self._now() - called
+        call = self._timed(partial(self.client.associate, settings.interface_id, settings.private_ip, CALL_SECONDS))
         on = self._until(True, TRAFFIC_RESUME_SECONDS)
         own, called = self._own_routes(), self._now()
         for each in own:
             self.client.put_route(each, settings.interface_id, CALL_SECONDS)
         route = (self._now() - called) / len(own) if own else 0.0
-        return {"call": call, "off": off, "on": on, "route": route}
+        return {"call": call, "off": off, "on": on, "route": route, "release": release, "tag": tag}
+
+    def _timed(self, call: Callable[[], object]) -> float:
+        began = self._now()
+        call()
+        return self._now() - began
 
     def bring_back(self) -> None:
         """Associate the Elastic IP with this node again, from any state, unless another node has it."""

@@ -141,9 +141,11 @@ def served(name: str) -> list[Any]:
 def test_a_service_has_the_clients_that_the_data_path_leads_to_it(monkeypatch: pytest.MonkeyPatch) -> None:
     told = ["10.0.2.0/24 10.0.1.100", "10.0.3.9 10.0.1.101", "half"]
     monkeypatch.setattr(DataPath, "query", lambda self, verb: {("router", "clients"): told}[self.command, verb])
-    assert top.networks_of(served("nat-a")) == NETWORKS[:1]
-    assert [name for _first, _last, name in top.networks_of(served("nat-a") + served("nat-b"))] == ["nat-a", "nat-b"]
-    assert top.networks_of(served("")) == [(0x0A000200, 0x0A0002FF, ""), (0x0A000309, 0x0A000309, "")]
+    probe = (0x0A000201, 0x0A000201, None)
+    assert top.networks_of(served("nat-a")) == [NETWORKS[0], probe]
+    both = top.networks_of(served("nat-a") + served("nat-b"))
+    assert [name for _first, _last, name in both if name] == ["nat-a", "nat-b"]
+    assert top.networks_of(served("")) == [(0x0A000200, 0x0A0002FF, ""), (0x0A000309, 0x0A000309, ""), probe]
     told.clear()
     with pytest.raises(OSError, match="does not list the client networks"):
         top.networks_of(served(""))

@@ -53,6 +53,10 @@ class Aws:
         if self.errors:
             raise self.errors.pop(0)
 
+    def ask(self, call, timeout):
+        assert call["Action"] == "CreateTags"
+        self.time += 3 * CALL
+
     def describe(self, timeout: float) -> Association:
         self._call()
         return Association("eipalloc-1", f"eipassoc-{self.number}" if self.holder else "", **self.holder)
@@ -110,7 +114,7 @@ def test_a_run_finds_out_what_ec2_takes(aws: Aws, subject: Measurement) -> None:
     assert took["call"] == pytest.approx(CALL)
     assert took["off"] == pytest.approx(EFFECT, abs=0.06)
     assert took["on"] == pytest.approx(EFFECT, abs=0.13)
-    assert took["route"] == pytest.approx(CALL)
+    assert [took[step] for step in ("route", "release", "tag")] == pytest.approx([CALL, CALL, 3 * CALL])
     assert aws.holder == OURS
     assert aws.routes == SETTINGS.route_tables
 
@@ -233,7 +237,7 @@ def test_each_service_that_is_here_is_measured_or_the_one_that_is_named() -> Non
 
 
 def test_its_table_has_its_own_steps() -> None:
-    runs = [{"call": 0.1, "off": 1.0, "on": 1.1, "route": 0.1}]
+    runs = [{"call": 0.1, "off": 1.0, "on": 1.1, "route": 0.1, "release": 0.1, "tag": 0.1}]
     result = summary(runs, "t3.small", "eu-west-1", STEP_DESCRIPTIONS)
     assert result["runs"] == runs
     assert (result["kernel"], result["version"]) == (platform.release(), __version__)
