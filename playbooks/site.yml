@@ -102,6 +102,7 @@
   when: not ansible_check_mode
   vars:
     __verify_replacement: false  # it is configured next
+    __verify_shows_status: false  # the last play does
 
 # The cluster works without it, and the images should be taken from verified nodes.
 - name: Configure automatic replacement
@@ -157,12 +158,16 @@
           {{ ansible_check_mode or __provision_result.hosts | map(attribute='name') | map('extract', hostvars, '__site_health') | select('defined')
              | select('succeeded') | list | length == __provision_result.hosts | length }}
 
-- name: Summarize the preview
-  hosts: "{{ groups.evernat_pairs | default(['localhost'], true) if ansible_check_mode else '!all' }}"
+- name: Report the result
+  hosts: "{{ groups.evernat_pairs | default(['localhost'], true) }}"
   strategy: ansible.builtin.linear
   timeout: 0
   gather_facts: false
   tasks:
-    - name: Show what the clients would notice
+    # A preview shows what the clients would notice. Otherwise, the play "Verify" has registered __cluster_status.
+    - name: Show the result
       ansible.builtin.debug:
-        msg: "{{ __provision_routed.impact }}"
+        msg: "{{ __provision_routed.impact if ansible_check_mode else __site_summaries | first | default('No node was verified.') }}"
+      vars:
+        __site_summaries: >-
+          {{ __provision_result.hosts | map(attribute='name') | map('extract', hostvars, ['__cluster_status', 'summary']) | select('defined') | list }}

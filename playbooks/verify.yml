@@ -60,7 +60,7 @@
       loop: "{{ ansible_play_hosts | map('extract', hostvars, 'cluster_nodes') | map('map', attribute='name') | map('list') | unique }}"
       loop_control:
         label: "{{ item | join(' and ') }}"
-      when: item | difference(ansible_play_hosts) | length == 0
+      when: __verify_shows_status | default(true) and item | difference(ansible_play_hosts) | length == 0
       run_once: true
 
 # The first play has checked what AWS alone can show, in case a node is unreachable. This one adds the comparison of each node with its image.

@@ -17,6 +17,8 @@ from ansible.plugins.action import ActionBase
 
 # The agent's source files as one JSON object. install.py prints this name to request the upload.
 BUNDLE_FILE = "library.json"
+# SSH's terminal mixes the warnings of the login shell and of sudo into the output. They precede this word.
+OUTPUT_MARKER = "evernat-output"
 
 
 class ActionModule(ActionBase):
@@ -39,8 +41,9 @@ class ActionModule(ActionBase):
         """Run install.py and return the paths that it changed, or would change in check mode."""
         mode = "look" if self._task.check_mode else "write"  # "look" is install.py's dry run
         command = shlex.join(["python3", "-I", "-c", self._task.args["program"], install_dir, mode])
-        response = self._low_level_execute_command(command)
+        response = self._low_level_execute_command(f"echo {OUTPUT_MARKER}; {command}")
+        output = response["stdout"].rpartition(OUTPUT_MARKER)[2]
         if response["rc"]:
-            raise AnsibleActionFail(f"The agents were not installed: {response['stderr'] or response['stdout']}")
-        # Ignore other terminal output, such as sudo's.
-        return [line for line in response["stdout"].splitlines() if line == BUNDLE_FILE or line.startswith("/")]
+            reason = f"{output} {response['stderr']}".strip()
+            raise AnsibleActionFail(f"The agents were not installed: {reason}")
+        return [line for line in output.splitlines() if line == BUNDLE_FILE or line.startswith("/")]

@@ -30,7 +30,7 @@ class ActionModule(ActionBase):
         # Ignore other terminal output, such as sudo's.
         json_lines = [line for line in response["stdout"].splitlines() if line.startswith("{")]
         if not json_lines:
-            return {**result, "failed": True, "msg": (response["stderr"] or response["stdout"]).strip()}
+            return {**result, "failed": True, "msg": f"{response['stdout'].strip()} {response['stderr']}".strip()}
         report = json.loads(json_lines[-1])
         has_moved = bool(report["moves"]) and not report["refused"]
         result.update(changed=has_moved, failed=response["rc"] != 0, msg=report["text"])

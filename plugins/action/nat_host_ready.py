@@ -8,6 +8,7 @@ It runs only shell commands, so the instance does not need Python.
 
 from __future__ import annotations
 
+import re
 import time
 from typing import Any
 
@@ -34,6 +35,12 @@ UNREACHABLE_HINT = (
     "Does the host's security group allow SSH from the control node (provision_admin_cidrs)? Does"
     " ~/.ssh/known_hosts have another host's key for that address (ssh-keygen -R {address})?"
 )
+# OpenSSH has no code for these errors.
+REFUSED_KEY_PATTERN = re.compile(r"Permission denied \(|Too many authentication failures")
+REFUSED_KEY_HINT = (
+    "The host answers, but refuses your SSH key. Pass the key of the cluster's key pair with --private-key, and check"
+    " the user (provision_ssh_user). If your SSH agent has many keys, add --ssh-common-args='-o IdentitiesOnly=yes'."
+)
 
 
 class ActionModule(ActionBase):
@@ -48,7 +55,8 @@ class ActionModule(ActionBase):
         began = time.monotonic()
         exit_code, last_error = self._wait_for_cloud_init(began + timeout)
         if exit_code is None:
-            causes = UNREACHABLE_HINT.format(address=address)
+            is_refused = REFUSED_KEY_PATTERN.search(last_error)
+            causes = REFUSED_KEY_HINT if is_refused else UNREACHABLE_HINT.format(address=address)
             text = f"{name} could not be reached at {address} within {timeout} s. {causes} Last error: {last_error}"
             return {**result, "failed": True, "msg": text}
         if exit_code not in SUCCESS_CODES:

@@ -16,7 +16,13 @@ from typing import Any, NamedTuple
 from ansible.errors import AnsibleError
 from ansible.module_utils.common.yaml import yaml_load
 from ansible.plugins.action import ActionBase
-from ansible_collections.evernat.aws.plugins.plugin_utils import _misnamed, _regions, _router_conntrack, _typos
+from ansible_collections.evernat.aws.plugins.plugin_utils import (
+    _misnamed,
+    _regions,
+    _router_conntrack,
+    _typos,
+    _yaml_values,
+)
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress import settings as egress_settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as variable_checks
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import (
@@ -25,6 +31,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks impor
     check_monitoring,
     check_router,
     check_without_host,
+    cluster_warnings,
     gateway_warnings,
     monitoring_warnings,
 )
@@ -72,6 +79,7 @@ class Converted(NamedTuple):
     usable: dict[str, Any]  # the settings, plus a fallback for each invalid value
     problems: list[str]
     template_errors: list[str]  # a message for each template that cannot be rendered
+    warnings: list[str]
 
 
 class Validated(NamedTuple):
@@ -147,9 +155,12 @@ class ActionModule(ActionBase):
             read = self._read(corrected, options)
             found[each] = _without_prefix(read.usable if each == whole else read.settings)
             problems += [*read.problems, *(read.template_errors if each == whole else [])]
+            warnings += read.warnings
         if "provision" in found:
             found["provision"], more_problems = _normalize_provision(found["provision"])
             problems += [*more_problems, *_misnamed.contradictions(found)]
+            if {*HOST_CHECKS} <= {*others}:
+                warnings += _misnamed.half_features(found["provision"], _assigned_names(variables, role, others))
             if whole == "provision" and not _is_described(corrected, roles[whole]):
                 return Validated({}, [*problems, _no_variables_message(corrected, roles[whole])], warnings)
         if others:
@@ -160,6 +171,7 @@ class ActionModule(ActionBase):
             problems += _typos.additional_problems(problems, more_problems)
         problems += _typos.additional_problems(problems, check_across_roles(found))
         warnings += monitoring_warnings(found.get("monitoring", {}))
+        warnings += cluster_warnings(found.get("cluster", {}))
         if "router" in found:
             is_null = variables.get(egress_settings.VARIABLE, {}) is None
             value = found["router"].get("egress")
@@ -226,7 +238,12 @@ class ActionModule(ActionBase):
         rest = {
             name: fallback_value(None, options[name]) for name in options if name in variables and name not in given
         }
-        return Converted(settings, {**rest, **known}, problems, template_errors)
+        warnings = [
+            text
+            for name, value in settings.items()
+            for text in _yaml_values.warnings(name, given[name], value, options[name])
+        ]
+        return Converted(settings, {**rest, **known}, problems, template_errors, warnings)
 
 
 def failure(problems: Iterable[str]) -> dict[str, Any]:

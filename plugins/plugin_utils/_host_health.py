@@ -22,6 +22,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify impo
     parse_status,
 )
 
+DRY_RUN_KINDS = ("ec2", "fencing")  # their fix in `evernat status` is to run `verify`
 HOST_LOST_KIND = "host-lost"  # a trouble kind that the affected node may be unable to report itself
 TRACE_SKIPPED_EXIT_CODE = 3  # `evernat trace` could not test, or an earlier release lacks the subcommand
 # How to restore a missing file, by the tool that manages the cluster (cluster_managed_by).
@@ -76,6 +77,8 @@ def evaluate(questions: Mapping[str, Any], answers: Mapping[str, CommandResult],
 def _with_fix(trouble: Mapping[str, Any], node: str) -> str:
     """Format a problem without a leading `node`, because the action starts each message with the node's name."""
     text = trouble["text"].removeprefix(f"{node}: ").removesuffix(".")
+    if trouble["kind"] in DRY_RUN_KINDS:
+        return f"{text}. If the cause persists, this run's dry run reports it."
     return f"{text}. Fix: {trouble['remedy']}."
 
 

@@ -16,6 +16,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
 
 # The inputs of the Terraform module whose variable has another name, and the egress filter without its prefix.
 ALIASES = {
+    "alarm_topic_arns": "monitoring_alarm_topic_arn",
     "cloud_init": "provision_user_data",
     "egress": "router_egress",
     "eip_allocation_ids": "provision_elastic_ips",
@@ -28,7 +29,20 @@ ALIASES = {
     "take_over": "provision_replace_default_routes",
 }
 # Without the prefix, these are more likely to be the user's own variables. Ansible sets role_path.
-GENERIC_NAMES = frozenset(("hosts", "name", "network", "role_path", "system", "tags", "timeout", "vpc_id", "vpc_tags"))
+GENERIC_NAMES = frozenset(
+    ("data_path", "hosts", "managed_by", "name", "network", "role_path", "route_table", "system", "tags", "timeout",
+     "vpc_id", "vpc_tags")
+)  # fmt: skip
+# These default to a variable of the nodes, which turns on the whole feature. By themselves, they only prepare AWS.
+SOURCES = {
+    "provision_alarm_topic_arn": "monitoring_alarm_topic_arn",
+    "provision_cloudwatch_namespace": "monitoring_cloudwatch_namespace",
+    "provision_drift_check": "cluster_check_interval",
+    "provision_fencing": "cluster_fencing",
+    "provision_repair_drift": "cluster_repair_drift",
+    "provision_session_manager": "cluster_session_manager",
+    "provision_topic_arn": "monitoring_topic_arn",
+}
 PREFIX = "provision_"
 KEPT_ADDRESSES = "provision_elastic_ips"
 
@@ -39,17 +53,33 @@ def find(given: Collection[str], known: Collection[str], assigned: Collection[st
     known: the variables of all roles.
     assigned: those that the user has set. A similar name beside one of them is the user's own.
     """
+    # A single word, such as `port`, is more likely to be the user's own variable.
+    of_nodes = [name for name in known if name.count("_") > 1 and name not in _typos.DERIVED_VARIABLES]
     meant = {
-        **{name.removeprefix(PREFIX): name for name in known if name.startswith(PREFIX)},
+        **{name.partition("_")[2]: name for name in of_nodes},
+        **{name.removeprefix(PREFIX): SOURCES.get(name, name) for name in known if name.startswith(PREFIX)},
         **ALIASES,
         **{PREFIX + alias: name for alias, name in ALIASES.items() if not _typos.misspelled(PREFIX + alias, [name])},
     }
-    candidates = sorted(name for name in meant if name in given and name not in GENERIC_NAMES)
+    ignored = GENERIC_NAMES | {*_typos.PLAYBOOK_VARIABLES}
+    candidates = sorted(name for name in meant if name in given and name not in ignored)
     return {name: meant[name] for name in candidates if meant[name] in known and meant[name] not in assigned}
 
 
 def warning(name: str, meant: str) -> str:
     return f"{name} is not a variable of evernat.aws, and has no effect on the cluster. Did you mean {meant}?"
+
+
+def half_features(settings: Mapping[str, Any], assigned: Collection[str]) -> Iterator[str]:
+    """Yield a warning for each variable that is set without its source. `settings` are unprefixed and converted."""
+    for name, source in SOURCES.items():
+        value = settings.get(name.removeprefix(PREFIX))
+        has_effect = value is False if name == "provision_drift_check" else value and value != "none"
+        if has_effect and name in assigned and source not in assigned:
+            yield (
+                f"{name} changes only the AWS resources, and not the nodes. Set {source} instead, which changes both."
+                f" If the nodes get {source} from variables of their own, ignore this warning."
+            )
 
 
 def removal_problems(misnamed: Mapping[str, str]) -> Iterator[str]:

@@ -133,6 +133,18 @@ def gateway_warnings(roles: Mapping[str, Settings]) -> list[str]:
     return [warning] if warning else []
 
 
+def cluster_warnings(settings: Settings) -> list[str]:
+    """Warn about a maintenance window that ends before it begins on the same day, and so lasts most of the week."""
+    text = (settings.get("maintenance_window") or "").strip()
+    window = maintenance_window.parse(text)
+    if window is None or not 6 * maintenance_window.DAY < window.seconds < maintenance_window.WEEK:
+        return []
+    return [
+        f'cluster_maintenance_window is "{text}", which lasts {window.seconds // maintenance_window.HOUR} hours.'
+        ' If it should end after midnight, leave out the second day, as in "Sun 23:00-01:00".'
+    ]
+
+
 def monitoring_warnings(settings: Settings) -> list[str]:
     """Warn about exposed or unused credentials. They are not errors, so clusters of earlier releases keep working."""
     try:

@@ -21,6 +21,9 @@ argument_specs:
       trial_region:
         type: str
         description: AWS region. Unless given, O(evernat.aws.provision#role:main:provision_region).
+      trial_tags:
+        type: dict
+        description: Additional tags for the temporary resources. Unless given, O(evernat.aws.provision#role:main:provision_tags).
       trial_faults:
         type: list
         elements: str

@@ -25,6 +25,10 @@
         cidr_ip: "{{ __trial_found.hosts | map(attribute='private_ip') | map('regex_replace', '$', '/32') | list }}"
     tags: "{{ __trial_tags }}"
   register: __trial_group
+  # The module fails if its first read of the new group is stale.
+  until: __trial_group is succeeded
+  retries: 3
+  delay: 5
   vars:
     __trial_sources: "{{ __trial_found.addresses | map(attribute='public_ip') | select | map('regex_replace', '$', '/32') | list }}"
 

@@ -5,7 +5,7 @@
 #   __trial_wanted  the validated role variables; `pair` is the cluster's name
 #   __trial_found   the cluster's AWS resources
 #   __trial_active_node    the node into which the fault is injected
-__trial_tags: {evernat:trial: "{{ __trial_wanted.pair }}"}
+__trial_tags: "{{ __trial_wanted.tags | combine({'evernat:trial': __trial_wanted.pair}) }}"
 __trial_group_name: "{{ __trial_wanted.pair }}-trial"
 __trial_minutes: 240 # the test instances terminate themselves after this time
 # Each test client serves its measurements over HTTP, on this port and at these URLs.

@@ -160,6 +160,7 @@ TRIAL_IN_ZONES = {
     "trial_faults": ["planned_move"],
     "trial_runs": "2",
     "trial_pair": "tried",
+    "trial_tags": {"Team": "network"},
     "trial_confirm": "false",
     "trial_subnet_id": "subnet-chosen",
     "trial_instance_type": "t3.nano",

@@ -181,8 +181,10 @@ def problems(
     clients, admins = len(merged_cidrs(client_cidrs, max_clients)), len(merged_cidrs(admin_cidrs, max_admins))
     found = []
     if clients > max_clients:
+        is_multi_az = any(host.get("route_table_ids") for host in wanted["hosts"])
+        setting = "client_cidrs in provision_hosts" if is_multi_az else "provision_client_cidrs"
         found.append(
-            f"There are {clients} client networks after merging adjacent ones (provision_client_cidrs), and the"
+            f"There are {clients} client networks after merging adjacent ones ({setting}), and the"
             f" security group of the ENI has room for {max_clients} besides its own rules."
         )
     if admins > max_admins:

@@ -10,11 +10,15 @@ from ansible_collections.evernat.aws.plugins.action.nat_agents import ActionModu
 
 from tests.support.plugins.fake_host import action, said
 
+WARNING = "/bin/bash: warning: setlocale: LC_ALL: cannot change locale (en_US.UTF-8)"
 OPTIONS = {"library": "/lib", "packed": "{}", "program": "install"}
 
 
 def test_a_host_that_has_them_is_not_changed() -> None:
-    assert action(ActionModule, [said("sudo: a lecture\n")], **OPTIONS).run() == {"changed": False, "files": []}
+    assert action(ActionModule, [said(f"sudo: a lecture\n{WARNING}\nevernat-output\n")], **OPTIONS).run() == {
+        "changed": False,
+        "files": [],
+    }
 
 
 def test_a_missing_library_is_sent_without_logging_and_then_installed() -> None:
@@ -22,7 +26,7 @@ def test_a_missing_library_is_sent_without_logging_and_then_installed() -> None:
     result = sending.run(task_vars={"a": 1})
     assert result == {"changed": True, "files": ["/lib/library.json", "/bin/evernat", "/bin/eni"]}
     first, sent, second = sending.host.call_args_list
-    assert first.args == second.args == ("python3 -I -c install /lib write",)
+    assert first.args == second.args == ("echo evernat-output; python3 -I -c install /lib write",)
     assert sent.kwargs == {"task_vars": {"a": 1}}
     assert sending.host.call_args_list[1].args[1] == {"files": [{"path": "/lib/library.json", "secret": "{}"}]}
 
@@ -30,7 +34,7 @@ def test_a_missing_library_is_sent_without_logging_and_then_installed() -> None:
 def test_check_mode_only_reads() -> None:
     looking = action(ActionModule, [said("library.json\n")], True, **OPTIONS)
     assert looking.run()["changed"]
-    looking.host.assert_called_once_with("python3 -I -c install /lib look")
+    looking.host.assert_called_once_with("echo evernat-output; python3 -I -c install /lib look")
 
 
 def test_nothing_is_installed_of_what_did_not_arrive() -> None:

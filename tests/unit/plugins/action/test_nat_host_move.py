@@ -33,9 +33,10 @@ def test_the_exit_code_determines_the_failure(answer: dict[str, Any], changed: b
     assert result == {"changed": changed, "failed": failed, "msg": "It is told.", "_ansible_verbose_always": True}
 
 
-@pytest.mark.parametrize("answer", [said("a lecture", stderr="not found\n"), said("not found\n")])
+@pytest.mark.parametrize("answer", [said("a lecture", stderr="not found\n"), said("not found\n", stderr="a banner")])
 def test_without_a_report_it_has_failed(answer: dict[str, Any]) -> None:
-    assert action(ActionModule, [answer], command=["evernat"]).run() == {"failed": True, "msg": "not found"}
+    result = action(ActionModule, [answer], command=["evernat"]).run()
+    assert (result["failed"], "not found" in result["msg"]) == (True, True)
 
 
 def test_a_switchover_that_moves_nothing_names_the_variable_that_would() -> None:

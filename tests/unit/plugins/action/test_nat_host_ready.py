@@ -52,3 +52,9 @@ def test_trouble_of_cloud_init_is_a_warning(code: int, how: str) -> None:
 def test_the_router_role_waits_for_the_hotplug_hook_in_the_same_way() -> None:
     variables = yaml.safe_load((Path(nat_host_ready.__file__).parents[2] / "roles/router/vars/main.yml").read_text())
     assert variables["__router_wait_for_hotplug"] == nat_host_ready.HOTPLUG_WAIT_SCRIPT
+
+
+@pytest.mark.parametrize("error", ["Too many authentication failures", "Permission denied (publickey)."])
+def test_a_refused_key_is_not_blamed_on_the_network(error):
+    message = waited(AnsibleError(error))[0]["msg"]
+    assert ("IdentitiesOnly" in message, "security group" in message) == (True, False)
