@@ -23,7 +23,7 @@ from xml.sax.saxutils import escape
 from moto.core.exceptions import ServiceException
 from werkzeug.test import run_wsgi_app
 
-from lab.aws import backends, cloudformation, cloudwatch, guards, iam_limits, s3, signals, validation
+from lab.aws import backends, cloudformation, cloudwatch, guards, iam_limits, quotas, s3, signals, validation
 from lab.aws.access import OBSERVER
 from lab.aws.authentication import Caller, Denied, Signed, authenticate, parse
 from lab.aws.authorization import Origin, Policies, authorize
@@ -138,6 +138,8 @@ def read_request(environ: dict[str, Any]) -> Request:
         parameters = signals.parameters(environ, body)
     elif signed and signed.service == "s3":
         parameters = s3.parameters(environ)
+    elif signed and signed.service == quotas.SERVICE:
+        parameters = quotas.parameters(environ, body)
     else:
         is_cloudwatch = signed and signed.service == "monitoring"
         parameters = (is_cloudwatch and cloudwatch.parameters(environ, body)) or dict(parse_qsl(text, True))
@@ -293,6 +295,9 @@ class Gateway:
             iam_limits.check(request.action, request.parameters)
 
     def _serve(self, request: Request) -> Reply:
+        if request.service == quotas.SERVICE:
+            body = quotas.respond(self._world.settings, request.parameters)
+            return Reply(200, body, headers=[("Content-Type", quotas.CONTENT_TYPE)])
         if request.service == "cloudformation":
             return Reply(200, cloudformation.respond(self._backend(request), request.action, request.parameters))
         if request.service == "monitoring" and request.action in cloudwatch.ACTIONS:
@@ -425,8 +430,10 @@ def error_reply(service: str, status: int, code: str, message: str) -> Reply:
 
 
 def in_protocol_of(request: Request, reply: Reply) -> Reply:
-    """Convert an error for a CloudWatch client that speaks JSON or CBOR."""
+    """Convert an error for a client that speaks JSON or CBOR."""
     kind = cloudwatch.content_type(request.environ) if request.service == "monitoring" else ""
+    if request.service == quotas.SERVICE:
+        kind = cloudwatch.JSON
     if not kind or not reply.body.startswith(b"<?xml"):
         return reply
     error = {"__type": reply.outcome, "message": ElementTree.fromstring(reply.body).findtext(".//Message")}

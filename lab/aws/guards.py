@@ -19,7 +19,7 @@ from moto.ec2.models.subnets import Subnet
 from moto.ec2.models.vpcs import VPC
 from moto.ec2.responses import EC2Response
 
-from lab.aws import zones
+from lab.aws import quotas, zones
 from lab.aws.errors import refusal
 from lab.aws.patching import add, replace
 from lab.aws.settings import ACCOUNT_ID
@@ -61,6 +61,10 @@ def check_launch(backend: Any, get: Any) -> None:
     image = backend.amis.get(get("ImageId"))
     if image is not None and not _is_allowed(backend, image):
         raise refusal("InvalidAMIID.NotFound", f"The image id '[{image.id}]' does not exist")
+    if not (world().is_dry_run or get("InstanceMarketOptions")):
+        running = [each for each in backend.all_instances() if each.state in ("pending", "running")]
+        used = sum(_vcpus(each.instance_type) for each in running if not each.lifecycle)
+        quotas.check_launch(world().settings, used, _vcpus(get("InstanceType") or "m1.small"))
     nics = get("NetworkInterfaces") or [{"SubnetId": get("SubnetId"), "Groups": get("SecurityGroupIds")}]
     for nic in (nic for nic in nics if nic.get("SubnetId")):
         control = guards(backend).encryption.get(backend.get_subnet(nic["SubnetId"]).vpc_id, {})
@@ -78,6 +82,10 @@ def check_launch(backend: Any, get: Any) -> None:
             )
         if world().settings.vpc_owner and not nic.get("Groups"):
             raise refusal("UnauthorizedOperation", "The default security group belongs to the owner of the VPC.")
+
+
+def _vcpus(instance_type: str) -> int:
+    return int(INSTANCE_TYPES.get(instance_type, {}).get("VCpuInfo", {}).get("DefaultVCpus", 0))
 
 
 def _is_allowed(backend: Any, image: Any) -> bool:
@@ -102,6 +110,11 @@ def modify_block_options(self: Any) -> ActionResult:
     here = guards(self.ec2_backend)
     here.block_mode = self._get_param("InternetGatewayBlockMode")
     return ActionResult({"VpcBlockPublicAccessOptions": {"InternetGatewayBlockMode": here.block_mode}})
+
+
+def describe_block_options(self: Any) -> ActionResult:
+    mode = guards(self.ec2_backend).block_mode
+    return ActionResult({"VpcBlockPublicAccessOptions": {"InternetGatewayBlockMode": mode}})
 
 
 def create_exclusion(self: Any) -> ActionResult:
@@ -175,6 +188,7 @@ def apply() -> None:
     add(Subnet, "block_public_access_states", mode)
     for name, answer in (
         ("modify_vpc_block_public_access_options", modify_block_options),
+        ("describe_vpc_block_public_access_options", describe_block_options),
         ("create_vpc_block_public_access_exclusion", create_exclusion),
         ("describe_vpc_block_public_access_exclusions", describe_exclusions),
         ("enable_allowed_images_settings", enable_allowed_images),

@@ -57,6 +57,8 @@ class AwsSettings:
     bucket_owner: str = ACCOUNT_ID  # or another account, which has taken the buckets' names and admits everyone
     spot_notice: float = 120.0  # from the notice to a spot instance until EC2 takes it back
     elastic_ip_quota: int = 20  # of the account; a new one has 5
+    vcpu_quota: int = 1000  # for running On-Demand instances; a new account has 5
+    vpc_quota: int = 100  # reported, but not enforced; a new account has 5
     reassign_delay: float = 0.0  # from the answer to a call that moves an address, Elastic IP or route to its effect
     # From the answer of a call that changes an Elastic IP's association, or a route, until packets see it; EC2 tells
     # the new state at once. None: as reassign_delay says, which delays what EC2 tells, too, and only what is moved.

@@ -48,6 +48,43 @@ def role_credentials(client, name, documents):
     }
 
 
+@contextmanager
+def renewable_session(user, folder):
+    """Give the user credentials that botocore renews before each call. Yield a function after which that fails."""
+    original, file = dict(user.environment), folder / "session.json"
+    names = {
+        "AccessKeyId": "AWS_ACCESS_KEY_ID",
+        "SecretAccessKey": "AWS_SECRET_ACCESS_KEY",
+        "SessionToken": "AWS_SESSION_TOKEN",
+    }
+    keys = {key: user.environment.pop(name) for key, name in names.items()}
+    script = folder / "renew"
+    script.write_text(f'#!/bin/sh\nsed "s/<END>/$(date -u -d "$(cat {folder}/life)" +%FT%TZ)/" {file}\n')
+    script.chmod(0o755)
+    file.write_text(json.dumps({"Version": 1, "Expiration": "<END>", **keys}))
+    (folder / "life").write_text("5 minutes")
+    (folder / "config").write_text(f"[default]\ncredential_process = {script}\n")
+    user.environment["AWS_CONFIG_FILE"] = str(folder / "config")
+    try:
+        yield lambda: (folder / "life").write_text("5 minutes ago")
+    finally:
+        user.environment.clear()
+        user.environment.update(original)
+
+
+def add_load_balancer(client, region):
+    """Create a VPC with a public load balancer, whose addresses EC2 lists among the Elastic IPs."""
+    ec2 = client("ec2")
+    vpc = ec2.create_vpc(CidrBlock="10.9.0.0/16")["Vpc"]["VpcId"]
+    subnets = [
+        ec2.create_subnet(VpcId=vpc, CidrBlock=f"10.9.{number}.0/24", AvailabilityZone=f"{region}{zone}")["Subnet"]
+        for number, zone in enumerate("ab")
+    ]
+    ids = [each["SubnetId"] for each in subnets]
+    client("elbv2").create_load_balancer(Name="shop", Subnets=ids, Scheme="internet-facing")
+    assert any(each.get("ServiceManaged") for each in ec2.describe_addresses()["Addresses"])
+
+
 def inventory(client):
     """Return everything in the account that has not been deleted, whatever its tags are."""
     ec2, iam = client("ec2"), client("iam")

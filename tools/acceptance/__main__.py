@@ -9,52 +9,43 @@ from __future__ import annotations
 
 import argparse
 import contextlib
-import ipaddress
+import io
 import json
 import os
-import re
 import shlex
-import shutil
 import signal
 import sys
 import tempfile
 import time
 import urllib.request
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 try:
     import boto3
-    from botocore.exceptions import BotoCoreError, ClientError
 except ImportError:
     print("This needs boto3 and Ansible. In a virtualenv, run: pip install ansible-core boto3", file=sys.stderr)
     sys.exit(2)
 
-from tools.acceptance import cleanup, network
-from tools.acceptance.account import RUN_NAME, Account, Failure, new_run_name
-from tools.acceptance.deployers import DEPLOYERS, terraform_program
+from tools.acceptance import cleanup, questions
+from tools.acceptance.account import AWS_ERRORS, Account, Failure, explain, new_run_name
+from tools.acceptance.deployers import DEPLOYERS, node_types
+from tools.acceptance.options import COMMAND, cidr, parse, tags
+from tools.acceptance.preflight import ELASTIC_IPS, Findings, Preflight
 from tools.acceptance.report import INTERRUPTED, PASSED, Report, as_data, as_markdown
 from tools.acceptance.run import Run
 from tools.acceptance.web_client import CHECK_IP_URL
-from tools.acceptance.workspace import CLONE, Workspace
+from tools.acceptance.workspace import Workspace
 
-COMMAND = "python3 -m tools.acceptance"
-ELASTIC_IPS = 4  # one for each node, the egress IP, and one for the trial or the bypass
-NOT_STARTED, EXIT_CODES = 2, {PASSED: 0, INTERRUPTED: 130}
-# The run chooses these itself, so that it cannot reach a real cluster, route table or address.
-FIXED_SETTINGS = re.compile(
-    r"provision_(name|region|network|hosts|failover|elastic_ips|admin_cidrs|key_name|(vpc|subnet|route_table)_.*)"
-    r"|name|source|zones|failover|key_name|ssh_cidrs|subnet_ids|route_table_ids|external_nat_ip_ids"
-    r"|(trial|bypass|ansible)_.*|cluster_(name|region)"
-)
+FAILED_CODE, NOT_STARTED, EXIT_CODES = 1, 2, {PASSED: 0, INTERRUPTED: 130}
 PLAN = """\
 This tests evernat.aws with {tool} in a new VPC, and removes everything at the end.
 
   Account:  {account}{not_aws}
   Region:   {region}
-  Quota:    1 VPC, {elastic_ips} Elastic IPs ({free} are free), 2 NAT gateways in turn, 16 On-Demand and 2 Spot vCPUs
-  Time:     about an hour and a half. Your credentials must last that long
+  Quota:    1 VPC, {elastic_ips}, {vcpus}, 2 Spot vCPUs, 2 NAT gateways in turn
+  Time:     about an hour and a half
   Cost:     under $1 with the default instance types
   Report:   {report}
 
@@ -62,78 +53,51 @@ Ctrl-C also cleans up. If this program is killed, or your credentials expire, ru
 
   {cleanup_command}
 """
+REMOVAL_HINT = "Resources may remain, and cost money. Remove them with: {}"
+
+
+class NotStarted(Exception):
+    """The command has changed nothing."""
 
 
 def main(arguments: Sequence[str]) -> int:
-    options = _parse(arguments)
+    options = parse(arguments, __doc__)
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="replace")  # the locale may lack characters of the tools' messages
     try:
-        if options.profile:
-            _use_profile(options.profile)
-        session = boto3.Session(region_name=options.region or os.environ.get("AWS_REGION"))
-        if not session.region_name:
-            raise Failure("No Region is set. Pass --region, such as --region eu-west-1.")
-        account = Account(session)
-        if os.environ.get("AWS_ACCESS_KEY_ID"):  # boto3 prefers the keys, and Ansible refuses to get both
-            os.environ.pop("AWS_PROFILE", None)
-        account_id = account.clients["sts"].get_caller_identity()["Account"]
-        if options.action == "cleanup":
-            return _clean_up(account, account_id, options.name)
-        return _test(account, account_id, options)
-    except (Failure, BotoCoreError, ClientError, OSError) as error:
-        print(f"Error: {error}", file=sys.stderr)
+        return _clean_up(options) if options.action == "cleanup" else _test(options)
+    except NotStarted as error:
+        print(error, file=sys.stderr)
         return NOT_STARTED
-    except KeyboardInterrupt:
-        print("\nInterrupted.", file=sys.stderr)
+    except KeyboardInterrupt:  # what exists has been reported
         return EXIT_CODES[INTERRUPTED]
 
 
-def _parse(arguments: Sequence[str]) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog=COMMAND, description=__doc__)
-    common = argparse.ArgumentParser(add_help=False)
-    common.add_argument("--region", help="default: that of your AWS configuration")
-    common.add_argument("--profile", help="an AWS profile")
-    actions = parser.add_subparsers(dest="action", required=True)
-    for tool, aliases in (("ansible", []), ("terraform", ["tofu"])):
-        test = actions.add_parser(tool, aliases=aliases, parents=[common], help=f"test a cluster that {tool} deploys")
-        test.set_defaults(tool=tool)
-        test.add_argument("--yes", action="store_true", help="do not ask for confirmation")
-        test.add_argument("--output", type=Path, default=Path(), metavar="DIRECTORY", help="for the report")
-        test.add_argument("--ssh-from", type=_cidr, metavar="CIDR", help="default: this machine's public address")
-        test.add_argument("--skip-questions", action="store_true", help="do not ask about unconfirmed AWS behavior")
-        test.add_argument(
-            "--set", type=_setting, action="append", default=[], metavar="NAME=VALUE",
-            help="a role variable, or an input of the Terraform module. The value is text or JSON",
-        )  # fmt: skip
-    remove = actions.add_parser("cleanup", parents=[common], help="remove what an earlier run has left")
-    remove.add_argument("name", type=_run_name, help="the run's name, which is also that of its VPC")
-    return parser.parse_args(arguments)
-
-
-def _setting(text: str) -> tuple[str, Any]:
-    name, separator, value = (part.strip() for part in text.partition("="))
-    if not separator or not name.isidentifier():
-        raise argparse.ArgumentTypeError(f"{text!r} is not NAME=VALUE, such as router_replication=false")
-    if FIXED_SETTINGS.fullmatch(name):
-        raise argparse.ArgumentTypeError(f"the test chooses {name} itself. Remove this setting")
+@contextlib.contextmanager
+def _before_changes(ending: str) -> Iterator[None]:
+    """Report an error or an interruption, followed by a line about the state of the account."""
     try:
-        return name, json.loads(value)
-    except ValueError:
-        return name, value
+        yield
+    except (Failure, OSError, ValueError, *AWS_ERRORS) as error:
+        raise NotStarted(f"Error: {explain(error)}\n{ending}") from error
+    except KeyboardInterrupt:
+        print(f"\nInterrupted. {ending}", file=sys.stderr)
+        raise
 
 
-def _cidr(text: str) -> str:
-    try:
-        return str(ipaddress.IPv4Network(text.strip(), strict=False))
-    except ValueError:
-        raise argparse.ArgumentTypeError(f"{text!r} is no IPv4 address or CIDR, such as 192.0.2.0/24") from None
-
-
-def _run_name(text: str) -> str:
-    if not RUN_NAME.fullmatch(text):
-        raise argparse.ArgumentTypeError(f"{text!r} is no run's name, such as nat-test-0123abcd. See the run's report")
-    return text
+def _connect(options: argparse.Namespace) -> tuple[Account, str]:
+    """Return the account and its ID."""
+    if options.profile:
+        _use_profile(options.profile)
+    session = boto3.Session(region_name=options.region or os.environ.get("AWS_REGION"))
+    if not session.region_name:
+        raise Failure("No Region is set. Pass --region, such as --region eu-west-1.")
+    account = Account(session, tags(options))
+    if os.environ.get("AWS_ACCESS_KEY_ID"):  # boto3 prefers the keys, and Ansible refuses to get both
+        os.environ.pop("AWS_PROFILE", None)
+    return account, account.clients["sts"].get_caller_identity()["Account"]
 
 
 def _use_profile(profile: str) -> None:
@@ -143,63 +107,126 @@ def _use_profile(profile: str) -> None:
         os.environ.pop(name, None)
 
 
-def _clean_up(account: Account, account_id: str, name: str) -> int:
-    remaining = cleanup.remove_all(account, name, _progress())
-    if remaining:
-        print("Fix these errors, and repeat the command:", *remaining, sep="\n  ", file=sys.stderr)
-        return 1
-    print(f"Nothing of {name} is left in account {account_id}, {account.region}.")
-    return 0
+def _cleanup_command(name: str, region: str | None, profile: str | None = None) -> str:
+    words = ["cleanup", name]
+    if region:
+        words += ["--region", region]
+    if profile:
+        words += ["--profile", profile]
+    return f"{COMMAND} {shlex.join(words)}"
 
 
-def _test(account: Account, account_id: str, options: argparse.Namespace) -> int:
-    programs = ["ansible-playbook", "ssh", "ssh-keygen", *([terraform_program()] * (options.tool == "terraform"))]
-    if missing := [program for program in programs if not shutil.which(program)]:
-        raise Failure(f"This needs {' and '.join(missing)}. Install that, or activate its virtualenv.")
-    free = network.free_elastic_ips(account)
-    if free < ELASTIC_IPS:
-        raise Failure(
-            f"The test needs {ELASTIC_IPS} Elastic IPs, and the quota in {account.region} leaves {max(free, 0)}."
-            " Choose another Region with --region, or request an increase."
+def _clean_up(options: argparse.Namespace) -> int:
+    command = _cleanup_command(options.name, options.region, options.profile)
+    with _before_changes(REMOVAL_HINT.format(command)):
+        account, account_id = _connect(options)
+    show, is_clean = _progress(), False
+    try:
+        remaining = cleanup.remove_all(account, options.name, show)
+        is_clean = not remaining
+        if remaining:
+            show("\n  ".join(["Fix these errors, and repeat the command:", *remaining]))
+    finally:
+        _show_ending(account, account_id, options.name, is_clean, command, show)
+    return 0 if is_clean else FAILED_CODE
+
+
+def _show_ending(
+    account: Account, account_id: str, name: str, is_clean: bool, command: str, show: Callable[[str], None]
+) -> None:
+    """Show what still exists, and the command that removes it."""
+    if is_clean:
+        show(f"Nothing of {name} is left in account {account_id}, {account.region}.")
+        return
+    try:
+        for line in cleanup.describe_leftovers(cleanup.find(account, name)):
+            show(line)
+    finally:
+        show(REMOVAL_HINT.format(command))
+
+
+def _test(options: argparse.Namespace) -> int:
+    name, overrides, show = new_run_name(), dict(options.set), _progress()
+    path = options.output / f"{name}.md"
+    with contextlib.ExitStack() as stack:
+        with _before_changes("Nothing was created."):
+            account, account_id = _connect(options)
+            folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="evernat-")))
+            workspace = Workspace(folder, account.region, lambda line: show(f"  {line}"))
+            found, ssh_cidr = _check(account, workspace, name, options)
+            command = _cleanup_command(name, account.region, os.environ.get("AWS_PROFILE"))
+            _confirm(_plan(account, account_id, found, options.tool, path, command), options.yes)
+            options.output.mkdir(parents=True, exist_ok=True)
+            secrets = [account_id, f"{Path.home()}/", *account.secrets(), *_secret_settings(overrides)]
+        # The report omits the profile, which may name the company.
+        shared_command = _cleanup_command(name, account.region)
+        report = Report(
+            name, options.tool, account.region, account.is_aws(), shared_command, sorted(overrides), found.versions
         )
-    ssh_cidr, name, overrides = options.ssh_from or _own_cidr(), new_run_name(), dict(options.set)
-    path, cleanup_command = options.output / f"{name}.md", f"{COMMAND} cleanup {name} --region {account.region}"
-    report = Report(name, options.tool, account.region, account.is_aws(), cleanup_command, sorted(overrides))
-    if profile := os.environ.get("AWS_PROFILE"):  # not in the report, because it may name the company
-        cleanup_command += f" --profile {shlex.quote(profile)}"
-    plan = PLAN.format(
-        tool=options.tool, account=account_id, not_aws="" if report.is_aws else " (the endpoint is not AWS)",
-        region=account.region, elastic_ips=ELASTIC_IPS, free=free, report=path, cleanup_command=cleanup_command,
-    )  # fmt: skip
-    print(plan, flush=True)
-    if not options.yes and not _is_confirmed():
-        raise Failure("Nothing was created, because you did not answer yes. For unattended runs, pass --yes.")
-
-    options.output.mkdir(parents=True, exist_ok=True)
-    if not os.access(options.output, os.W_OK):
-        raise Failure(f"The report cannot be written to {options.output}. Choose another directory with --output.")
-    own_address = "" if ssh_cidr.endswith("/0") else ssh_cidr.removesuffix("/32")
-    secrets = [account_id, own_address, f"{Path.home()}/", *account.secrets(), *_secret_settings(overrides)]
-    show = _progress()
-
-    def save() -> None:
-        data = as_data(report, secrets)
-        try:
-            path.write_text(as_markdown(data), encoding="utf-8")
-            path.with_suffix(".json").write_text(json.dumps(data, indent=2) + "\n")
-        except OSError as error:  # a full disk must not prevent the cleanup
-            show(f"The report could not be saved: {error}")
-
-    with tempfile.TemporaryDirectory(prefix="evernat-") as folder:
-        workspace = Workspace(Path(folder), account.region, lambda line: show(f"  {line}"))
-        workspace.prepare()
-        report.versions = _versions(workspace, options.tool)
         deployer = DEPLOYERS[options.tool](account, workspace, name, ssh_cidr, overrides)
-        Run(deployer, report, show, save).execute(options.skip_questions)
-    show(f"Result: {report.result}. Read and share {path}")
-    if report.stages[-1].result != PASSED:
-        show(f"Resources may remain, and cost money. Remove them with: {cleanup_command}")
-    return EXIT_CODES.get(report.result, 1)
+        run = Run(deployer, report, show, lambda: _save(report, secrets, path, show))
+        try:
+            run.execute(node_types(options.tool, overrides), 0 if options.skip_questions else _at_once(found))
+        finally:
+            show(f"Result: {report.result}. Read and share {path}")
+            _show_ending(account, account_id, name, report.stages[-1].result == PASSED, command, show)
+    return EXIT_CODES.get(report.result, FAILED_CODE)
+
+
+def _check(account: Account, workspace: Workspace, name: str, options: argparse.Namespace) -> tuple[Findings, str]:
+    """Return the findings and the CIDR that may use SSH. Raise Failure with all obstacles."""
+    print("Checking this machine and the account.", flush=True)
+    types = node_types(options.tool, dict(options.set))
+    found = Preflight(account, workspace, options.tool, types, options.output).check(name)
+    ssh_cidr = options.ssh_from
+    try:
+        ssh_cidr = ssh_cidr or _own_cidr()
+    except Failure as error:
+        found.obstacles.append(str(error))
+    for line in found.unchecked:
+        print(f"Warning: {line}", flush=True)
+    if found.obstacles:
+        raise Failure("\n- ".join(["The test cannot start.", *found.obstacles]))
+    return found, ssh_cidr
+
+
+def _plan(account: Account, account_id: str, found: Findings, tool: str, path: Path, command: str) -> str:
+    def amount(needed: int, what: str, free: int | None) -> str:
+        return f"{needed} {what}" if free is None else f"{needed} {what} ({free} are free)"
+
+    return PLAN.format(
+        tool=tool,
+        account=account_id,
+        not_aws="" if account.is_aws() else " (the endpoint is not AWS)",
+        region=account.region,
+        elastic_ips=amount(ELASTIC_IPS, "Elastic IPs", found.free_elastic_ips),
+        vcpus=amount(found.vcpus, "On-Demand vCPUs", found.free_vcpus),
+        report=path,
+        cleanup_command=command,
+    )
+
+
+def _confirm(plan: str, is_confirmed: bool) -> None:
+    print(plan, flush=True)
+    with contextlib.suppress(EOFError):
+        is_confirmed = is_confirmed or input("Type yes to begin: ").strip().lower() in ("y", "yes")
+    if not is_confirmed:
+        raise Failure("You did not answer yes. For unattended runs, pass --yes.")
+
+
+def _at_once(found: Findings) -> int:
+    """Return how many questions the vCPU quota allows at the same time."""
+    vcpus = found.vcpus if found.free_vcpus is None else found.free_vcpus
+    return max(1, min(questions.AT_ONCE, vcpus // questions.VCPUS))
+
+
+def _save(report: Report, secrets: list[str], path: Path, show: Callable[[str], None]) -> None:
+    data = as_data(report, secrets)
+    try:
+        path.write_text(as_markdown(data), encoding="utf-8")
+        path.with_suffix(".json").write_text(json.dumps(data, indent=2) + "\n")
+    except OSError as error:  # a full disk must not prevent the cleanup
+        show(f"The report could not be saved: {error}")
 
 
 def _secret_settings(settings: Any, key: str = "") -> list[str]:
@@ -212,31 +239,9 @@ def _secret_settings(settings: Any, key: str = "") -> list[str]:
 def _own_cidr() -> str:
     try:
         with urllib.request.urlopen(CHECK_IP_URL, timeout=20) as response:
-            return _cidr(response.read().decode())
+            return cidr(response.read().decode())
     except (OSError, argparse.ArgumentTypeError) as error:
         raise Failure(f"{CHECK_IP_URL} did not return your address: {error}. Pass it with --ssh-from.") from None
-
-
-def _is_confirmed() -> bool:
-    try:
-        return input("Type yes to begin: ").strip().lower() in ("y", "yes")
-    except EOFError:
-        return False
-
-
-def _versions(workspace: Workspace, tool: str) -> dict[str, str]:
-    def version(name: str, *argv: str) -> str:
-        match = re.search(rf"^(?:{name}) v?(\d[\w.]+)", workspace.run(*argv), re.MULTILINE)  # warnings may precede it
-        return match[1] if match else "unknown"
-
-    [release] = re.findall(r"^version: (\S+)", (CLONE / "galaxy.yml").read_text(), re.MULTILINE)
-    with contextlib.suppress(Failure, OSError):  # an archive has no commit
-        release += f" ({workspace.run('git', '-C', str(CLONE), 'describe', '--always', '--dirty').strip()})"
-    versions = {"evernat.aws": release, "boto3": boto3.__version__}
-    versions["ansible-core"] = version(r"ansible-playbook \[core", "ansible-playbook", "--version")
-    if tool == "terraform":
-        versions[terraform_program()] = version("Terraform|OpenTofu", terraform_program(), "version")
-    return versions
 
 
 def _progress() -> Callable[[str], None]:

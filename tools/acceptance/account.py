@@ -8,13 +8,14 @@ import re
 import secrets
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
 import boto3
 from botocore.config import Config
-from botocore.exceptions import ClientError
+from botocore.credentials import RefreshableCredentials
+from botocore.exceptions import BotoCoreError, ClientError
 
 Json = dict[str, Any]
 T = TypeVar("T")
@@ -27,6 +28,7 @@ DENIED_CODES = frozenset(
     ("AccessDenied", "AccessDeniedException", "AuthFailure", "ExpiredToken", "InvalidClientTokenId", "RequestExpired",
      "UnauthorizedOperation")
 )  # fmt: skip
+AWS_ERRORS = (BotoCoreError, ClientError, RuntimeError)  # botocore raises the last one for expired credentials
 POLL_SECONDS, WAIT_SECONDS, VISIBLE_SECONDS = 2.0, 600.0, 60.0
 
 
@@ -43,9 +45,10 @@ class TimedOut(Failure):
 
 
 class Account:
-    """One Region of an account. Threads may share it."""
+    """One Region of an account. Threads may share it. `tags` are the user's, for all resources of the run."""
 
-    def __init__(self, session: boto3.Session) -> None:
+    def __init__(self, session: boto3.Session, tags: Mapping[str, str] | None = None) -> None:
+        self.tags = dict(tags or {})
         self.region: str = session.region_name
         self.stopping = threading.Event()  # ends the waits of all threads
         self._session, self._lock = session, threading.Lock()
@@ -60,6 +63,31 @@ class Account:
         """Return whether all endpoints belong to AWS, and not to an emulator."""
         hosts = (urlsplit(client.meta.endpoint_url).hostname or "" for client in self.clients.values())
         return all(host.endswith(AWS_DOMAINS) for host in hosts)
+
+    def credential_source(self) -> str:
+        """Return botocore's name for the source of the credentials, such as env or assume-role."""
+        return str(self._session.get_credentials().method)
+
+    def has_static_session(self) -> bool:
+        """Return whether the credentials are temporary, and nothing renews them."""
+        credentials = self._session.get_credentials()
+        return not isinstance(credentials, RefreshableCredentials) and bool(credentials.token)
+
+    def are_credentials_valid(self) -> bool:
+        try:
+            self.clients["sts"].get_caller_identity()
+        except AWS_ERRORS:
+            return False
+        return True
+
+    def tag_list(self, name: str) -> list[Json]:
+        """Return the tags of a new resource of the run, or the question, that has this name."""
+        tags = {**self.tags, RUN_TAG: name, "Name": name}
+        return [{"Key": key, "Value": value} for key, value in tags.items()]
+
+    def tagged(self, name: str, *kinds: str) -> Json:
+        """Return the parameter that tags new EC2 resources in the call that creates them, so that a kill leaks none."""
+        return {"TagSpecifications": [{"ResourceType": kind, "Tags": self.tag_list(name)} for kind in kinds]}
 
     def secrets(self) -> list[str]:
         credentials = self._session.get_credentials().get_frozen_credentials()
@@ -111,6 +139,12 @@ def code_of(error: ClientError) -> str:
     return str(error.response["Error"]["Code"])
 
 
+def explain(error: Exception) -> str:
+    """Return an error's message. botocore's own for expired credentials speaks of a refresh."""
+    is_expired = isinstance(error, RuntimeError) and "still expired" in str(error)
+    return "Your AWS credentials have expired. Renew them." if is_expired else str(error)
+
+
 def filters(**conditions: str | list[str]) -> list[Json]:
     """Return EC2's filters for keyword arguments such as `vpc_id="vpc-1"`."""
     return [
@@ -121,9 +155,3 @@ def filters(**conditions: str | list[str]) -> list[Json]:
 
 def tags_of(resource: Json) -> dict[str, str]:
     return {tag["Key"]: tag.get("Value", "") for tag in resource.get("Tags") or resource.get("TagSet") or ()}
-
-
-def tagged(name: str, *kinds: str) -> Json:
-    """Return the parameter that tags new EC2 resources in the call that creates them, so that a kill leaks none."""
-    tags = [{"Key": RUN_TAG, "Value": name}, {"Key": "Name", "Value": name}]
-    return {"TagSpecifications": [{"ResourceType": kind, "Tags": tags} for kind in kinds]}

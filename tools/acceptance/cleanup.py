@@ -10,9 +10,21 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import NamedTuple
 
-from botocore.exceptions import BotoCoreError, ClientError
+from botocore.exceptions import ClientError
 
-from tools.acceptance.account import DENIED_CODES, RUN_TAG, SERVICES, Account, Json, code_of, filters, tags_of
+from tools.acceptance import foreign
+from tools.acceptance.account import (
+    AWS_ERRORS,
+    DENIED_CODES,
+    RUN_TAG,
+    SERVICES,
+    Account,
+    Json,
+    code_of,
+    explain,
+    filters,
+    tags_of,
+)
 
 # These have the cluster's name, which is the run's. The resources of `trial` and `bypass` may have no other tag.
 PRODUCT_TAGS = ["evernat:pair", "evernat:host", "evernat:trial", "evernat:gateway-for"]
@@ -20,6 +32,9 @@ NAME_TAGS = [RUN_TAG, *PRODUCT_TAGS]
 PASS_SECONDS, LIMIT_SECONDS = 3.0, 1200.0
 CLEAN_PASSES = 2  # EC2 may not list a resource that was created a moment ago
 DENIED_PASSES = 5  # without progress, before giving up
+BLOCKED_PASSES = 30  # the same, if a foreign resource is in the VPC. AWS removes its own ENIs with a delay
+NETWORK_KINDS = ("subnet", "route table", "internet gateway", "VPC")
+BILLED_KINDS = ("Auto Scaling group", "instance", "NAT gateway", "Elastic IP", "volume", "snapshot", "alarm", "bucket")
 
 
 class Resource(NamedTuple):
@@ -27,6 +42,9 @@ class Resource(NamedTuple):
     delete: Callable[[], object]
     is_busy: bool = False  # AWS is still working on it, so it cannot be deleted now
     is_product: bool = True  # the playbooks or the module created it, and not this program
+
+    def is_any_of(self, kinds: Collection[str]) -> bool:
+        return self.label.rpartition(" ")[0] in kinds
 
 
 Finder = Callable[[Account, str], Iterator[Resource]]
@@ -118,7 +136,7 @@ def find(account: Account, name: str, services: Collection[str] = SERVICES) -> S
         "autoscaling": [_groups],
         "cloudformation": [_stacks],
         "cloudwatch": [_alarms],
-        "ec2": [partial(_ec2_resources, kind) for kind in EC2_KINDS],
+        "ec2": [partial(_ec2_resources, kind) for kind in EC2_KINDS] + [_additions],
         "iam": [_profiles, _roles],
         "s3": [_buckets],
     }
@@ -126,35 +144,63 @@ def find(account: Account, name: str, services: Collection[str] = SERVICES) -> S
     for finder in (each for service in finders if service in services for each in finders[service]):
         try:
             search.resources += finder(account, name)
-        except (BotoCoreError, ClientError) as error:
+        except AWS_ERRORS as error:
             cause = code_of(error) if isinstance(error, ClientError) else type(error).__name__
             search.errors.setdefault(f"Searches failed with {cause}", error)  # expired credentials fail them all
     return search
 
 
 def remove_all(
-    account: Account, name: str, show: Callable[[str], None] = lambda line: None, services: Collection[str] = SERVICES
+    account: Account,
+    name: str,
+    show: Callable[[str], None] = lambda line: None,
+    services: Collection[str] = SERVICES,
+    keeps_network: bool = False,
 ) -> list[str]:
     """Delete a run's resources, and return those that may remain, each with the reason.
 
     Each pass tries all that remain. AWS refuses those that another one still depends on.
     """
-    deadline, clean_passes, denied_passes = time.monotonic() + LIMIT_SECONDS, 0, 0
+    deadline = time.monotonic() + LIMIT_SECONDS
+    clean_passes = stalled_passes = 0
     previous: list[str] = []
     while True:
         search = find(account, name, services)
-        labels = [resource.label for resource in search.resources]
+        resources = [each for each in search.resources if not (keeps_network and each.is_any_of(NETWORK_KINDS))]
+        labels = [resource.label for resource in resources]
         if labels and labels != previous:
             show(f"{len(labels)} left, such as {labels[0]}")
-        errors = {**search.errors, **_delete(search.resources)}
+        errors = {**search.errors, **_delete(resources)}
         clean_passes = 0 if labels or errors else clean_passes + 1
-        is_waiting = labels != previous or any(resource.is_busy for resource in search.resources)
-        denied_passes = denied_passes + 1 if any(map(_is_permanent, errors.values())) and not is_waiting else 0
-        if clean_passes == CLEAN_PASSES or denied_passes == DENIED_PASSES or time.monotonic() > deadline:
-            remaining = {**dict.fromkeys(labels, "AWS has not deleted it yet"), **errors}
-            return [f"{label}: {reason}" for label, reason in remaining.items()]
+        if clean_passes == CLEAN_PASSES:
+            return []
+        is_waiting = labels != previous or any(resource.is_busy for resource in resources)
+        stalled_passes = 0 if is_waiting else stalled_passes + 1
+        is_denied = stalled_passes >= DENIED_PASSES and any(map(_is_permanent, errors.values()))
+        is_blocked = stalled_passes >= BLOCKED_PASSES and _blockers(account, name)
+        if is_denied or is_blocked or time.monotonic() > deadline:
+            reasons = {label: explain(error) for label, error in errors.items()}
+            remaining = {**dict.fromkeys(labels, "AWS has not deleted it yet"), **reasons}
+            blockers = _blockers(account, name) if labels else []
+            return [*(f"{label}: {reason}" for label, reason in remaining.items()), *blockers]
         previous = labels
         time.sleep(PASS_SECONDS)
+
+
+def describe_leftovers(search: Search) -> list[str]:
+    """Return lines that say what still exists, and which of that costs money."""
+    billed = [each.label for each in search.resources if each.is_any_of(BILLED_KINDS)]
+    free = [each.label for each in search.resources if not each.is_any_of(BILLED_KINDS)]
+    lines = []
+    if billed:
+        lines.append(f"These still exist, and cost money: {', '.join(billed)}.")
+    if free:
+        lines.append(f"These still exist, and are free: {', '.join(free)}.")
+    for error in search.errors.values():
+        lines.append(f"The account could not be searched: {explain(error)}")
+    if search.errors:
+        lines.append("Instances, Elastic IPs, volumes, snapshots and a NAT gateway may still exist.")
+    return lines
 
 
 def _delete(resources: list[Resource]) -> dict[str, Exception]:
@@ -163,7 +209,7 @@ def _delete(resources: list[Resource]) -> dict[str, Exception]:
         try:
             if not resource.is_busy:
                 resource.delete()
-        except (BotoCoreError, ClientError) as error:
+        except AWS_ERRORS as error:
             errors[resource.label] = error
     return errors
 
@@ -188,6 +234,31 @@ def _delete_ec2(kind: Ec2Kind, account: Account, resource: Json) -> None:
         getattr(account.ec2, kind.delete)(**{kind.id_key: resource[kind.id_key]})
     else:
         kind.delete(account, resource)
+
+
+def _vpc_ids(account: Account, name: str) -> list[str]:
+    vpcs = account.items("ec2", "describe_vpcs", "Vpcs", Filters=[{"Name": f"tag:{RUN_TAG}", "Values": [name]}])
+    return [each["VpcId"] for each in vpcs]
+
+
+def _additions(account: Account, name: str) -> Iterator[Resource]:
+    for vpc in _vpc_ids(account, name):
+        for label, delete in foreign.removable(account, vpc):
+            yield Resource(label, delete, is_product=False)
+
+
+def _blockers(account: Account, name: str) -> list[str]:
+    """Return a line for each foreign resource that keeps the run's VPC from being deleted."""
+    try:
+        found = [
+            (vpc, label)
+            for vpc in _vpc_ids(account, name)
+            for label, resource in foreign.contents(account, vpc)
+            if not belongs_to(name, tags_of(resource))
+        ]
+    except AWS_ERRORS:
+        return []  # the search has reported the error
+    return [f"{label} does not belong to the run, and blocks the deletion of {vpc}. Delete it." for vpc, label in found]
 
 
 def scaling_groups(account: Account, name: str) -> list[Json]:

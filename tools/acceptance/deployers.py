@@ -11,11 +11,13 @@ from abc import ABC, abstractmethod
 from dataclasses import dataclass
 from typing import Any
 
-from tools.acceptance.account import RUN_TAG, Account, Failure, Json, tagged
+from tools.acceptance.account import RUN_TAG, Account, Failure, Json
 from tools.acceptance.network import Network
 from tools.acceptance.workspace import CLONE, Workspace
 
 ROLE_PREFIXES = ("router_", "cluster_", "monitoring_")  # of the variables that Terraform takes in `settings`
+# Each tool's setting for the instance type, with its default.
+NODE_TYPE_SETTINGS = {"ansible": ("provision_instance_type", "t3.small"), "terraform": ("instance_types", "t4g.small")}
 
 
 @dataclass
@@ -27,6 +29,10 @@ class Deployer(ABC):
     name: str
     ssh_cidr: str
     overrides: Json
+
+    @property
+    def tags(self) -> dict[str, str]:
+        return {**self.account.tags, RUN_TAG: self.name}
 
     @abstractmethod
     def deploy(self, network: Network) -> None:
@@ -57,7 +63,7 @@ class Ansible(Deployer):
             "provision_route_table_ids": [network.private_table],
             "provision_failover": "elastic_ip",
             "provision_admin_cidrs": [self.ssh_cidr],
-            "provision_tags": {**self.overrides.get("provision_tags", {}), RUN_TAG: self.name},
+            "provision_tags": self.tags,
         }
         self.workspace.write("pair.json", {**self.overrides, **settings})
         self.playbook("site")
@@ -83,7 +89,7 @@ class Terraform(Deployer):
     def deploy(self, network: Network) -> None:
         public_key = self.workspace.key.with_suffix(".pub").read_bytes()
         self.account.ec2.import_key_pair(
-            KeyName=self.name, PublicKeyMaterial=public_key, **tagged(self.name, "key-pair")
+            KeyName=self.name, PublicKeyMaterial=public_key, **self.account.tagged(self.name, "key-pair")
         )
         (self.workspace.folder / "evernat").symlink_to(CLONE)  # only a relative source can read the whole clone
         self._inputs = {
@@ -94,7 +100,7 @@ class Terraform(Deployer):
             "zones": {"a": {"subnet_id": network.public_subnet, "route_tables": {"private": network.private_table}}},
             "key_name": self.name,
             "ssh_cidrs": [self.ssh_cidr],
-            "tags": {**self.overrides.get("tags", {}), RUN_TAG: self.name},
+            "tags": self.tags,
             "settings": {
                 **self.overrides.get("settings", {}),
                 **{key: value for key, value in self.overrides.items() if key.startswith(ROLE_PREFIXES)},
@@ -114,7 +120,7 @@ class Terraform(Deployer):
 
     def playbook(self, name: str, **variables: Any) -> str:
         try:
-            return self.workspace.playbook(name, "-i", "nat.yml", **variables)
+            return self.workspace.playbook(name, "-i", "nat.yml", provision_tags=self.tags, **variables)
         finally:
             self.workspace.known_hosts.unlink(missing_ok=True)  # a replacement has a new host key
 
@@ -135,6 +141,13 @@ class Terraform(Deployer):
 
 
 DEPLOYERS: dict[str, type[Deployer]] = {"ansible": Ansible, "terraform": Terraform}
+
+
+def node_types(tool: str, overrides: Json) -> list[str]:
+    """Return the instance types that the nodes may get."""
+    name, default = NODE_TYPE_SETTINGS[tool]
+    value = overrides.get(name) or default
+    return [str(each) for each in value] if isinstance(value, list) else [str(value)]
 
 
 def terraform_program() -> str:

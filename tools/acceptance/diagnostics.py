@@ -8,10 +8,8 @@ import json
 from collections.abc import Callable
 from functools import partial
 
-from botocore.exceptions import BotoCoreError, ClientError
-
 from tools.acceptance import cleanup
-from tools.acceptance.account import Account, Failure, Json, tags_of
+from tools.acceptance.account import AWS_ERRORS, Account, Failure, Json, explain, tags_of
 from tools.acceptance.network import Network, node_addresses
 from tools.acceptance.workspace import Workspace
 
@@ -73,5 +71,5 @@ def _console(account: Account, instance: str) -> str:
 def _attempt(read: Callable[[], str]) -> str:
     try:
         return read().strip() or "Empty."
-    except (Failure, BotoCoreError, ClientError) as error:
-        return f"Not available: {error}"
+    except (Failure, *AWS_ERRORS) as error:
+        return f"Not available: {explain(error)}"

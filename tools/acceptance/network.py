@@ -4,14 +4,14 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections.abc import Collection
 from dataclasses import dataclass
 
-from tools.acceptance.account import Account, Failure, Json, filters, tagged, tags_of
+from tools.acceptance.account import VISIBLE_SECONDS, Account, Failure, Json, filters, tags_of
 
 VPC_CIDR, PUBLIC_CIDR, PRIVATE_CIDR, DEFAULT_ROUTE = "10.0.0.0/16", "10.0.1.0/24", "10.0.2.0/24", "0.0.0.0/0"
 SMALLEST_TYPE = "t3.micro"
-INSTANCE_TYPES = [SMALLEST_TYPE, "t3.small", "t4g.small"]  # with the defaults of both tools
+SECOND_TYPE = "t3.small"  # for the questions about several instance types
 DEBIAN_OWNER = "136693071363"
 
 
@@ -27,31 +27,42 @@ class Network:
     image: str
 
 
-def create(account: Account, name: str) -> Network:
+def create(account: Account, name: str, node_types: Collection[str] = ()) -> Network:
     ec2, retry = account.ec2, account.once_visible
-    zone, image = _choose_zone(account), _newest_debian(account)
-    vpc = ec2.create_vpc(CidrBlock=VPC_CIDR, **tagged(name, "vpc"))["Vpc"]["VpcId"]
-    created = ec2.create_internet_gateway(**tagged(name, "internet-gateway"))
+    zone = choose_zone(account, node_types)
+    image = newest_debian(account)
+    vpc = ec2.create_vpc(CidrBlock=VPC_CIDR, **account.tagged(name, "vpc"))["Vpc"]["VpcId"]
+    created = ec2.create_internet_gateway(**account.tagged(name, "internet-gateway"))
     gateway = created["InternetGateway"]["InternetGatewayId"]
     retry(ec2.attach_internet_gateway, InternetGatewayId=gateway, VpcId=vpc)
 
     def subnet_and_table(cidr: str) -> tuple[str, str]:
-        subnet = retry(ec2.create_subnet, VpcId=vpc, CidrBlock=cidr, AvailabilityZone=zone, **tagged(name, "subnet"))
-        table = retry(ec2.create_route_table, VpcId=vpc, **tagged(name, "route-table"))
+        subnet = retry(
+            ec2.create_subnet, VpcId=vpc, CidrBlock=cidr, AvailabilityZone=zone, **account.tagged(name, "subnet")
+        )
+        table = retry(ec2.create_route_table, VpcId=vpc, **account.tagged(name, "route-table"))
         subnet_id, table_id = subnet["Subnet"]["SubnetId"], table["RouteTable"]["RouteTableId"]
         retry(ec2.associate_route_table, SubnetId=subnet_id, RouteTableId=table_id)
         return subnet_id, table_id
 
     public_subnet, public_table = subnet_and_table(PUBLIC_CIDR)
     retry(ec2.create_route, RouteTableId=public_table, DestinationCidrBlock=DEFAULT_ROUTE, GatewayId=gateway)
-    return Network(zone, vpc, public_subnet, *subnet_and_table(PRIVATE_CIDR), image)
+    network = Network(zone, vpc, public_subnet, *subnet_and_table(PRIVATE_CIDR), image)
+    account.wait(lambda: _is_visible(account, network), "EC2 to show the new VPC", VISIBLE_SECONDS)
+    return network
 
 
-def free_elastic_ips(account: Account) -> int:
-    [quota] = account.ec2.describe_account_attributes(AttributeNames=["vpc-max-elastic-ips"])["AccountAttributes"]
-    addresses = account.ec2.describe_addresses()["Addresses"]
-    counted = [each for each in addresses if each.get("PublicIpv4Pool", "amazon") == "amazon"]  # not BYOIP
-    return int(quota["AttributeValues"][0]["AttributeValue"]) - len(counted)
+def _is_visible(account: Account, network: Network) -> bool:
+    """Return whether reads show all that the deployment looks up. Both tools refuse a VPC that lacks a part."""
+    ec2, in_vpc = account.ec2, filters(vpc_id=network.vpc)
+    vpcs = ec2.describe_vpcs(Filters=in_vpc)["Vpcs"]
+    subnets = ec2.describe_subnets(Filters=in_vpc)["Subnets"]
+    gateways = ec2.describe_internet_gateways(Filters=[{"Name": "attachment.vpc-id", "Values": [network.vpc]}])
+    tables = ec2.describe_route_tables(Filters=in_vpc)["RouteTables"]
+    routed = {each.get("SubnetId") for table in tables for each in table["Associations"]}
+    has_default = any(each.get("DestinationCidrBlock") == DEFAULT_ROUTE for table in tables for each in table["Routes"])
+    has_subnets = len(subnets) == 2 and {network.public_subnet, network.private_subnet} <= routed
+    return bool(vpcs and gateways["InternetGateways"]) and has_subnets and has_default
 
 
 def egress_address(account: Account, network: Network) -> str:
@@ -79,21 +90,32 @@ def node_addresses(account: Account, network: Network) -> dict[str, str]:
     }
 
 
-def _choose_zone(account: Account) -> str:
-    """Return the first AZ that offers the most of the instance types. Some old AZs offer none of them."""
+def choose_zone(account: Account, node_types: Collection[str]) -> str:
+    """Return the first AZ that offers the nodes' instance types and the run's own. Some old AZs offer none of them."""
+    wanted = {*node_types, SMALLEST_TYPE, SECOND_TYPE}
     offers = account.items(
         "ec2", "describe_instance_type_offerings", "InstanceTypeOfferings",
-        LocationType="availability-zone", Filters=filters(instance_type=INSTANCE_TYPES),
+        LocationType="availability-zone", Filters=filters(instance_type=sorted(wanted)),
     )  # fmt: skip
-    counts = Counter(offer["Location"] for offer in offers)
     zones = account.ec2.describe_availability_zones()["AvailabilityZones"]
-    names = sorted(zone["ZoneName"] for zone in zones if zone["ZoneType"] == "availability-zone")
-    return str(max(names, key=lambda name: counts[name]))
+    missing = {
+        name: wanted - {offer["InstanceType"] for offer in offers if offer["Location"] == name}
+        for name in sorted(zone["ZoneName"] for zone in zones if zone["ZoneType"] == "availability-zone")
+    }
+    best = min(missing, key=lambda name: len(missing[name]))
+    if missing[best]:
+        raise Failure(
+            f"No AZ in {account.region} offers all instance types: {best} lacks {', '.join(sorted(missing[best]))}."
+            " Choose another Region with --region, or another type for the nodes with --set."
+        )
+    return str(best)
 
 
-def _newest_debian(account: Account) -> str:
+def newest_debian(account: Account) -> str:
     wanted = filters(name="debian-13-amd64-2*", state="available")
     images = account.ec2.describe_images(Owners=[DEBIAN_OWNER], Filters=wanted)["Images"]
     if not images:
-        raise Failure(f"{account.region} shows no AMI of Debian 13. Check the account's setting for allowed AMIs.")
+        raise Failure(
+            f"{account.region} shows no AMI of Debian 13. Add its owner, {DEBIAN_OWNER}, to the Allowed AMIs."
+        )
     return str(max(images, key=lambda image: image["CreationDate"])["ImageId"])

@@ -5,29 +5,47 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable
 from typing import Any
 
 from botocore.exceptions import ClientError
 
-from tools.acceptance.account import DENIED_CODES, RUN_TAG, Account, Json, TimedOut, code_of, filters, tagged
-from tools.acceptance.network import SMALLEST_TYPE, Network
+from tools.acceptance.account import DENIED_CODES, Account, Failure, Json, TimedOut, code_of, filters
+from tools.acceptance.network import SECOND_TYPE, SMALLEST_TYPE, Network
 
 SUCCESS = "success"
+NOT_ALLOWED_CODES = ("AccessDenied", "UnauthorizedOperation")  # as opposed to invalid credentials
 FAILED_STATUSES = ("Failed", "Cancelled")
 LAUNCH_ATTEMPTS = 3  # an account's first launch can fail while its service-linked role is new
-# These errors are about the account, and answer no question.
-ACCOUNT_CODES = DENIED_CODES | {"RequestLimitExceeded", "Throttling", "VcpuLimitExceeded"}
+# Errors about the account or the Region's capacity answer no question.
+ACCOUNT_CODE = re.compile(
+    r".*(Limit|Count)Exceeded|Throttling|Insufficient.*|PendingVerification|Blocked|OptInRequired|SpotMaxPriceTooLow"
+    r"|ServiceLinkedRoleFailure|AuthFailure\..+"
+)
+# Auto Scaling reports them as text, without a code.
+ACCOUNT_MESSAGE = re.compile(
+    r"vCPU|quota|limit ?exceeded|(count|maximum number).* exceeded|reached the (limit|maximum)"
+    r"|(sufficient|no spot).* capacity|Spot request price"
+    r"|not authorized|access denied|authentication failure|service.linked role"
+    r"|being verified|pending ?verification|account is .*blocked|Free Tier|KMS",
+    re.IGNORECASE,
+)
 
 
 def outcome(call: Callable[[], object], may_be_denied: bool = False) -> str:
-    """Return SUCCESS, or the error code of a call."""
+    """Return SUCCESS, or the error code of a call. Raise an error that is about the account."""
     try:
         call()
     except ClientError as error:
-        if code_of(error) in ACCOUNT_CODES and not (may_be_denied and code_of(error) in DENIED_CODES):
+        code = code_of(error)
+        if code in DENIED_CODES:
+            is_answer = may_be_denied and code in NOT_ALLOWED_CODES
+        else:
+            is_answer = not (ACCOUNT_CODE.fullmatch(code) or ACCOUNT_MESSAGE.search(str(error)))
+        if not is_answer:
             raise
-        return code_of(error)
+        return code
     return SUCCESS
 
 
@@ -39,6 +57,9 @@ class Probe:
         self.ec2, self.wait, self.once_visible = account.ec2, account.wait, account.once_visible
         self.services = {"autoscaling", "ec2"}  # where its resources are. Searching IAM is slow in a large account
 
+    def tagged(self, *kinds: str) -> Json:
+        return self.account.tagged(self.name, *kinds)
+
     def happens(self, condition: Callable[[], object]) -> bool:
         """Return whether the condition becomes true before the usual deadline."""
         try:
@@ -47,14 +68,14 @@ class Probe:
             return False
 
     def new_eni(self) -> str:
-        tags = tagged(self.name, "network-interface")
+        tags = self.tagged("network-interface")
         created = self.once_visible(self.ec2.create_network_interface, SubnetId=self.network.public_subnet, **tags)
         eni = str(created["NetworkInterface"]["NetworkInterfaceId"])
         self.once_visible(self.ec2.describe_network_interfaces, NetworkInterfaceIds=[eni])
         return eni
 
     def new_placement_group(self) -> Json:
-        self.ec2.create_placement_group(GroupName=self.name, Strategy="spread", **tagged(self.name, "placement-group"))
+        self.ec2.create_placement_group(GroupName=self.name, Strategy="spread", **self.tagged("placement-group"))
         return {"GroupName": self.name}
 
     def launch(self, eni: str, **more: Any) -> str:
@@ -71,7 +92,7 @@ class Probe:
             "InstanceType": SMALLEST_TYPE,
             "NetworkInterfaces": [{"DeviceIndex": 0, "NetworkInterfaceId": eni}],
             "MetadataOptions": {"HttpTokens": "required"},
-            **tagged(self.name, "instance", "volume"),
+            **self.tagged("instance", "volume"),
         }
 
     def state(self, instance: str) -> str:
@@ -92,7 +113,7 @@ class Probe:
         self.services.add("iam")
         iam, sts = self.account.iam, self.account.clients["sts"]
         trust = policy({"Principal": {"AWS": sts.get_caller_identity()["Account"]}, "Action": "sts:AssumeRole"})
-        tags = [{"Key": RUN_TAG, "Value": self.name}]
+        tags = self.account.tag_list(self.name)
         role = iam.create_role(RoleName=self.name, AssumeRolePolicyDocument=trust, Tags=tags)
         iam.put_role_policy(RoleName=self.name, PolicyName="probe", PolicyDocument=policy(*statements))
         keys = self.wait(session, "permission to assume a new role (sts:AssumeRole)", 60)
@@ -113,7 +134,7 @@ class Address:
     def __init__(self, probe: Probe) -> None:
         self._ec2 = probe.ec2
         self.enis = probe.new_eni(), probe.new_eni()
-        self.id: str = self._ec2.allocate_address(Domain="vpc", **tagged(probe.name, "elastic-ip"))["AllocationId"]
+        self.id: str = self._ec2.allocate_address(Domain="vpc", **probe.tagged("elastic-ip"))["AllocationId"]
         probe.wait(self.describe, "a new Elastic IP")
 
     def describe(self) -> Json:
@@ -133,11 +154,11 @@ class Group:
     def create_template(self, **data: Any) -> None:
         self._probe.once_visible(
             self._probe.ec2.create_launch_template, LaunchTemplateName=self.name,
-            LaunchTemplateData={**self._probe.launch_data(self.eni), **data}, **tagged(self.name, "launch-template"),
+            LaunchTemplateData={**self._probe.launch_data(self.eni), **data}, **self._probe.tagged("launch-template"),
         )  # fmt: skip
 
     def create(self, **more: Any) -> None:
-        tags = [{"Key": RUN_TAG, "Value": self.name, "PropagateAtLaunch": False}]
+        tags = [{**tag, "PropagateAtLaunch": False} for tag in self._probe.account.tag_list(self.name)]
         defaults = {"MinSize": 0, "MaxSize": 1, "DesiredCapacity": 1, "AvailabilityZones": [self._probe.network.zone]}
         source = {} if "MixedInstancesPolicy" in more else {"LaunchTemplate": self.template()}
         self.call("create_auto_scaling_group", **{**defaults, **source, **more}, Tags=tags)
@@ -150,7 +171,7 @@ class Group:
         return {"LaunchTemplateName": self.name, "Version": version}
 
     def mixed_policy(self, version: str = "1") -> Json:
-        overrides = [{"InstanceType": SMALLEST_TYPE}, {"InstanceType": "t3.small"}]
+        overrides = [{"InstanceType": SMALLEST_TYPE}, {"InstanceType": SECOND_TYPE}]
         return {"LaunchTemplate": {"LaunchTemplateSpecification": self.template(version), "Overrides": overrides}}
 
     def call(self, operation: str, **parameters: Any) -> Any:
@@ -170,17 +191,31 @@ class Group:
     def wait_for(self, state: str) -> str:
         return self._probe.wait(lambda: self.member(state), f"an instance of {self.name} to be {state}")
 
+    def is_replaced(self, instance: str, state: str) -> bool:
+        """Return whether another instance reaches this state. Raise Failure if the account prevents that."""
+        if self._probe.happens(lambda: self.member(state, other_than=instance)):
+            return True
+        self._launch_failure()
+        return False
+
     def first_launch(self, **more: Any) -> str:
         """Create the group. Return SUCCESS if it launches an instance with its ENI, or else AWS's reason."""
-
-        def failures() -> list[str]:
-            activities = self.call("describe_scaling_activities")["Activities"]  # the newest first
-            return [each.get("StatusMessage", "") for each in activities if each["StatusCode"] in FAILED_STATUSES]
-
         if (created := outcome(lambda: self.create(**more))) != SUCCESS:
             return created
-        self._probe.happens(lambda: self.member("InService") or len(failures()) >= LAUNCH_ATTEMPTS)
-        if not self.member("InService") and (reasons := failures()):
-            return reasons[0]
-        [instance] = self._probe.account.instances(instance_id=self.wait_for("InService"))
+        self._probe.happens(lambda: self.member("InService") or len(self._failures()) >= LAUNCH_ATTEMPTS)
+        if not self.member("InService") and (reason := self._launch_failure()):
+            return reason
+        instance_id = self.wait_for("InService")
+        [instance] = self._probe.wait(lambda: self._probe.account.instances(instance_id=instance_id), "a new instance")
         return SUCCESS if instance["NetworkInterfaces"][0]["NetworkInterfaceId"] == self.eni else "another ENI"
+
+    def _launch_failure(self) -> str:
+        """Return why the latest launch has failed, or an empty string. Raise Failure if the account is the cause."""
+        reason = next(iter(self._failures()), "")
+        if ACCOUNT_MESSAGE.search(reason):
+            raise Failure(reason)
+        return reason
+
+    def _failures(self) -> list[str]:
+        activities = self.call("describe_scaling_activities")["Activities"]  # the newest first
+        return [each.get("StatusMessage", "") for each in activities if each["StatusCode"] in FAILED_STATUSES]

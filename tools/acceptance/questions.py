@@ -12,15 +12,16 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 from functools import partial
 from typing import NamedTuple
 
-from botocore.exceptions import BotoCoreError, ClientError
+from botocore.exceptions import ClientError
 
 from tools.acceptance import cleanup
-from tools.acceptance.account import Account, Failure, Json, code_of, filters, tagged, tags_of
+from tools.acceptance.account import Account, Failure, Json, code_of, explain, filters, tags_of
 from tools.acceptance.network import DEBIAN_OWNER, DEFAULT_ROUTE, Network
-from tools.acceptance.probe import SUCCESS, Address, Group, Probe, outcome
+from tools.acceptance.probe import ACCOUNT_CODE, SUCCESS, Address, Group, Probe, outcome
 from tools.acceptance.report import Answer
 
-AT_ONCE = 4  # questions. Each needs at most one Elastic IP, and two instances
+AT_ONCE = 4  # questions. Each needs at most one Elastic IP
+VCPUS = 4  # for each question: two instances
 ROUNDS = 5  # of a race
 IN_USE = "Resource.AlreadyAssociated"
 Ask = Callable[[Probe], str]
@@ -43,19 +44,21 @@ def question(assumption: str, expected: str = SUCCESS) -> Callable[[Ask], Ask]:
     return register
 
 
-def ask_all(account: Account, network: Network, name: str, show: Callable[[str], None]) -> list[Answer]:
+def ask_all(
+    account: Account, network: Network, name: str, show: Callable[[str], None], at_once: int = AT_ONCE
+) -> list[Answer]:
     def ask(number: int, each: Question) -> Answer:
         probe = Probe(account, network, f"{name}-q{number:02}")
         try:
             seen = each.ask(probe)
             return Answer(each.assumption, seen == each.expected, seen)
-        except (Failure, BotoCoreError, ClientError) as error:
-            return Answer(each.assumption, None, str(error))
+        except Exception as error:  # a response that this program does not expect must not cost the other answers
+            return Answer(each.assumption, None, explain(error))
         finally:
             if not account.stopping.is_set():  # free the quota. The run's last stage reports what remains
                 cleanup.remove_all(account, probe.name, services=probe.services)
 
-    pool = ThreadPoolExecutor(AT_ONCE)
+    pool = ThreadPoolExecutor(at_once)
     try:
         asked = [pool.submit(ask, number, each) for number, each in enumerate(QUESTIONS, 1)]
         for count, done in enumerate(as_completed(asked), 1):
@@ -162,7 +165,7 @@ def stopped_target(probe: Probe) -> str:
 
     eni = probe.new_eni()
     instance = probe.launch(eni)
-    created = probe.ec2.create_route_table(VpcId=probe.network.vpc, **tagged(probe.name, "route-table"))
+    created = probe.ec2.create_route_table(VpcId=probe.network.vpc, **probe.tagged("route-table"))
     table = created["RouteTable"]["RouteTableId"]
     route = {"RouteTableId": table, "DestinationCidrBlock": DEFAULT_ROUTE, "NetworkInterfaceId": eni}
     probe.once_visible(probe.ec2.create_route, **route)
@@ -182,9 +185,13 @@ def gateway_address(probe: Probe) -> str:
     address = Address(probe)
     probe.ec2.disassociate_address(AssociationId=address.associate(0))
     probe.wait(lambda: "AssociationId" not in address.describe(), "a free address")
-    call = {"SubnetId": probe.network.public_subnet, "AllocationId": address.id, **tagged(probe.name, "natgateway")}
+    call = {"SubnetId": probe.network.public_subnet, "AllocationId": address.id, **probe.tagged("natgateway")}
     seen = outcome(lambda: probe.ec2.create_nat_gateway(**call))
-    return probe.wait(result, "a NAT gateway") if seen == SUCCESS else seen
+    if seen == SUCCESS:
+        seen = probe.wait(result, "a NAT gateway")
+    if ACCOUNT_CODE.fullmatch(seen):
+        raise Failure(f"The NAT gateway has failed with {seen}.")
+    return seen
 
 
 # --- Auto Scaling
@@ -226,7 +233,7 @@ def adoption(probe: Probe) -> str:
         return seen
     group.wait_for("InService")
     probe.ec2.terminate_instances(InstanceIds=[instance])
-    return SUCCESS if probe.happens(lambda: group.member("InService", other_than=instance)) else "no replacement"
+    return SUCCESS if group.is_replaced(instance, "InService") else "no replacement"
 
 
 @question("An instance that is terminated during its launch hook is replaced at once", "replaced")
@@ -237,7 +244,7 @@ def terminated_during_hook(probe: Probe) -> str:
     group.start(LifecycleHookSpecificationList=[{**hook, "HeartbeatTimeout": 3600}])
     instance = group.wait_for("Pending:Wait")
     probe.ec2.terminate_instances(InstanceIds=[instance])
-    return "replaced" if probe.happens(lambda: group.member("Pending:Wait", other_than=instance)) else "no replacement"
+    return "replaced" if group.is_replaced(instance, "Pending:Wait") else "no replacement"
 
 
 @question("An instance that was terminated in Standby can be detached")
@@ -263,7 +270,7 @@ def pending_image(probe: Probe) -> str:
         return str(images[0]["State"]) if images else ""
 
     instance, group = probe.launch(probe.new_eni()), Group(probe)
-    tags = tagged(probe.name, "image", "snapshot")
+    tags = probe.tagged("image", "snapshot")
     image = probe.ec2.create_image(InstanceId=instance, Name=probe.name, NoReboot=True, **tags)["ImageId"]
     probe.wait(state, "a new AMI")
     group.create_template(ImageId=image)

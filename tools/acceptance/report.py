@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
@@ -14,12 +14,16 @@ PASSED, FAILED, INCOMPLETE, INTERRUPTED, SKIPPED = "passed", "failed", "incomple
 RUNNING, NOT_RUN = "running", "not run"
 # By their names in the playbook's variables and in its record. The replacement then has to carry the other faults.
 FAULTS = {"terminate": "terminate", "planned_move": "planned move", "crash": "crash"}
-WRITE_PHASES, ASSUMED_WRITE_SECONDS = ("disassociate", "associate", "routes"), 0.1
+ASSUMED_WRITE_SECONDS, WRITE_TOLERANCE = 0.1, 5
 OTHER_CLUSTERS = {
     "Packets flow during a detach": "Needs `trial` on a floating ENI",
     "A detach from a hung instance completes": "Needs `trial` with the fault `hang` on a floating ENI",
     "The router `fe80:ec2::1` responds to a link without a global address": "Needs a cluster with NAT64",
 }
+# The keys of `evernat measure` for the duration of each kind of write.
+WRITES = {"tag": "CreateTags", "call": "AssociateAddress", "release": "DisassociateAddress", "route": "ReplaceRoute"}
+ADDRESS = re.compile(r"(?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?!\.?\d)")
+LOCAL_ADDRESS = re.compile(r"(?:0|10|127|169\.254|172\.(?:1[6-9]|2\d|3[01])|192\.168|22[4-9]|2[3-5]\d)\.")
 SECRET_PATTERNS = (
     (r"(arn:[\w-]+:(?:iam|sts)::\w+:(?:user|assumed-role|federated-user))/[\w+=,.@/-]+", r"\1/REDACTED"),
     (r"(?<![\w.])\d{12}(?!\w)", "ACCOUNT"),
@@ -86,15 +90,15 @@ def trial_failures(trial: Mapping[str, Any]) -> list[str]:
 
 def traffic_answers(trial: Mapping[str, Any]) -> list[Answer]:
     """Return the answers to the questions that need traffic, from the record of a complete trial."""
-    faults, crash = trial["faults"].values(), next(run for run in trial["runs"] if run["fault"] == "crash")
-    writes = {phase: crash["phases"][phase] for phase in WRITE_PHASES if phase in crash["phases"]}
+    faults = trial["faults"].values()
+    writes = {action: run[key] for run in trial["ec2"].get("runs", ()) for key, action in WRITES.items()}
     downtime = trial["faults"]["planned move"]["worst_ms"]
     alive, total = (sum(each[key] for each in faults) for key in ("connections_alive", "connections"))
     return [
         Answer(
             f"A write takes {ASSUMED_WRITE_SECONDS} s",
-            min(writes.values()) <= 3 * ASSUMED_WRITE_SECONDS if writes else None,  # a phase may have several calls
-            _durations(writes) or "The failover recorded no phases",
+            max(writes.values()) <= WRITE_TOLERANCE * ASSUMED_WRITE_SECONDS if writes else None,
+            _durations(writes) or "The writes were not timed",
         ),
         Answer("An Elastic IP moves at once for all flows", downtime == 0, f"{_seconds(downtime)} of downtime"),
         # With a known cause, the loss says nothing about AWS.
@@ -121,8 +125,25 @@ def redact(data: Any, secrets: Iterable[str]) -> Any:
     return data
 
 
+def hide_addresses(text: str, kept: Collection[str]) -> str:
+    """Replace the public addresses with numbered names. Logs show the user's own, which the command may not know."""
+    names: dict[str, str] = {}
+
+    def replace(match: re.Match[str]) -> str:
+        address = match[0]
+        if address in kept or LOCAL_ADDRESS.match(address):
+            return address
+        return names.setdefault(address, f"ADDRESS-{len(names) + 1}")
+
+    return ADDRESS.sub(replace, text)
+
+
 def as_data(report: Report, secrets: Iterable[str]) -> dict[str, Any]:
-    return dict(redact({"result": report.result, **asdict(report)}, secrets))
+    """Return the report for sharing. Of the public addresses, it has only those that the test's clients had."""
+    data = redact({"result": report.result, **asdict(report)}, secrets)
+    measured = [*report.trial.get("faults", {}).values(), *report.bypass.values()]
+    kept = {address for each in measured for address in each["addresses"]}
+    return dict(json.loads(hide_addresses(json.dumps(data, ensure_ascii=False), kept)))
 
 
 def as_markdown(data: Mapping[str, Any]) -> str:
@@ -182,9 +203,9 @@ def _delay_section(data: Mapping[str, Any]) -> list[str]:
     labels = {
         "off": "Until packets stop using a disassociated Elastic IP",
         "on": "Until packets use an associated Elastic IP",
-        "route": "Replacing a route",
     }
     for run in trial.get("ec2", {}).get("runs", ()):
+        rows += [(f"The call {action}, from a node", f"{run[key]:.2f} s") for key, action in WRITES.items()]
         rows += [(label, f"{run[key]:.2f} s") for key, label in labels.items()]
     for age in trial.get("ages", ()):
         longest = "over 30 s" if age["not_shown"] else f"{age['longest_until_shown_s']:.1f} s"

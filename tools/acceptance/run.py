@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The stages of an acceptance run. After a failure or an interruption, only the last one, the cleanup, follows."""
+"""The stages of an acceptance run. A failed stage skips those that depend on it, and the cleanup always follows."""
 
 from __future__ import annotations
 
@@ -8,19 +8,18 @@ import contextlib
 import json
 import time
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from datetime import datetime, timezone
 
-from botocore.exceptions import BotoCoreError, ClientError
-
 from tools.acceptance import cleanup, diagnostics, network, questions, web_client
-from tools.acceptance.account import Failure, filters, tags_of
+from tools.acceptance.account import AWS_ERRORS, Failure, explain, filters, tags_of
 from tools.acceptance.deployers import Deployer
 from tools.acceptance.report import (
     FAILED,
     FAULTS,
     INCOMPLETE,
     INTERRUPTED,
+    NOT_RUN,
     PASSED,
     RUNNING,
     SKIPPED,
@@ -31,10 +30,39 @@ from tools.acceptance.report import (
 )
 
 BYPASS_TAG = "evernat:bypass"
+CREATE_VPC = "Create a VPC"
+DEPLOY = "Deploy"
+REACH_INTERNET = "Reach the internet from a client"
+DEPLOY_AGAIN = "Deploy again without a change"
+FAIL_OVER = "Terminate, switch over and crash"
+BYPASS = "Bypass through a NAT gateway"
+END_BYPASS = "End the bypass"
+REMOVE = "Remove the cluster"
+ASK = "Ask about unconfirmed AWS behavior"
+CLEAN_UP = "Clean up"
+# The stages between the first and the last, in their order, each with the one that must have passed before it.
+NEEDS = {
+    DEPLOY: CREATE_VPC,
+    REACH_INTERNET: DEPLOY,
+    DEPLOY_AGAIN: DEPLOY,
+    FAIL_OVER: DEPLOY,
+    BYPASS: REACH_INTERNET,
+    END_BYPASS: BYPASS,
+    REMOVE: DEPLOY,
+    ASK: CREATE_VPC,
+}
 
 
 class Unanswered(Failure):
     """A stage could not measure everything. The following stages do not depend on it."""
+
+
+def missing_stage(name: str, results: dict[str, str]) -> str:
+    """Return the stage whose result keeps this one from running, or an empty string."""
+    if name == REMOVE and results[BYPASS] != NOT_RUN and results[END_BYPASS] != PASSED:
+        return END_BYPASS  # the removal would rightly leave the clients their NAT gateway
+    needed = NEEDS.get(name, "")
+    return needed if needed and results[needed] != PASSED else ""
 
 
 class Run:
@@ -49,32 +77,38 @@ class Run:
     ) -> None:
         self._deployer, self._report, self._show, self._save = deployer, report, show, save
         self._account, self._workspace, self._name = deployer.account, deployer.workspace, deployer.name
+        report.stages = [Stage(name) for name in (CREATE_VPC, *NEEDS, CLEAN_UP)]
 
-    def execute(self, skip_questions: bool) -> None:
-        steps = {
-            "Create a VPC": self._create_network,
-            "Ask about unconfirmed AWS behavior": None if skip_questions else self._ask_questions,
-            "Deploy": lambda: self._deployer.deploy(self._network),
-            "Reach the internet from a client": self._reach_internet,
-            "Deploy again without a change": self._deployer.deploy_again,
-            "Terminate, switch over and crash": self._inject_faults,
-            "Bypass through a NAT gateway": self._bypass,
-            "End the bypass": self._end_bypass,
-            "Remove the cluster": self._remove_cluster,
+    def execute(self, node_types: Collection[str], questions_at_once: int) -> None:
+        """Run the stages. With 0 questions at once, none is asked."""
+        steps: dict[str, Callable[[], object]] = {
+            CREATE_VPC: lambda: self._create_network(node_types),
+            DEPLOY: lambda: self._deployer.deploy(self._network),
+            REACH_INTERNET: self._reach_internet,
+            DEPLOY_AGAIN: self._deployer.deploy_again,
+            FAIL_OVER: self._inject_faults,
+            BYPASS: self._bypass,
+            END_BYPASS: self._end_bypass,
+            REMOVE: self._remove_cluster,
+            ASK: lambda: self._ask_questions(questions_at_once),
         }
-        self._report.stages = [Stage(name) for name in (*steps, "Clean up")]
+        *stages, last = self._report.stages
         try:
-            for stage, step in zip(self._report.stages, steps.values()):
-                if step is None:
+            for stage in stages:
+                if stage.name == ASK and not questions_at_once:
                     stage.result = SKIPPED
-                    continue
-                self._run_stage(stage, step)
-                if stage.result == FAILED:
-                    self._collect_logs()
-                if stage.result in (FAILED, INTERRUPTED):
+                elif missing := missing_stage(stage.name, {each.name: each.result for each in stages}):
+                    self._detail(f'Skipping "{stage.name}", because "{missing}" has not passed.')
+                else:
+                    self._run_stage(stage, steps[stage.name])
+                if stage.result == INTERRUPTED or (
+                    stage.result == FAILED and not self._account.are_credentials_valid()
+                ):
                     break
+                if stage.result == FAILED:
+                    self._collect_logs(stage)
         finally:
-            self._run_stage(self._report.stages[-1], self._clean_up)
+            self._run_stage(last, self._clean_up)
 
     def _run_stage(self, stage: Stage, step: Callable[[], object]) -> None:
         began, stages = time.monotonic(), self._report.stages
@@ -86,12 +120,15 @@ class Run:
             stage.result = PASSED
         except KeyboardInterrupt:
             stage.result = INTERRUPTED
-        except (Failure, BotoCoreError, ClientError) as error:
-            stage.result, stage.cause = INCOMPLETE if isinstance(error, Unanswered) else FAILED, str(error)
+        except (Failure, OSError, *AWS_ERRORS) as error:
+            stage.result = INCOMPLETE if isinstance(error, Unanswered) else FAILED
+            stage.cause = explain(error)
             if isinstance(error, Failure) and error.output:
                 self._report.logs[stage.name] = diagnostics.tail(error.output)
-        except Exception:  # AWS may respond in a way that this program does not expect
-            stage.result, stage.cause = FAILED, traceback.format_exc()
+        except Exception as error:  # AWS may respond in a way that this program does not expect
+            stage.result = FAILED
+            stage.cause = f"Unexpected {type(error).__name__}: {error}. The report has the details."
+            self._report.logs[stage.name] = traceback.format_exc()
         stage.seconds = round(time.monotonic() - began)
         self._detail(f"{stage.result} after {stage.seconds} s. {stage.cause}")
         self._save()
@@ -99,20 +136,26 @@ class Run:
     def _detail(self, line: str) -> None:
         self._show(f"  {line}")
 
-    def _collect_logs(self) -> None:
-        if hasattr(self, "_network"):
-            self._detail("Collecting the logs")
-            try:
-                self._report.logs |= diagnostics.collect(self._account, self._workspace, self._network, self._name)
-            except (BotoCoreError, ClientError, KeyboardInterrupt) as error:
-                self._report.logs["Instances"] = f"Not available: {error!r}"
+    def _collect_logs(self, stage: Stage) -> None:
+        """Add the instances' logs to the report. After a further failure, their titles name the stage."""
+        if not hasattr(self, "_network"):
+            return
+        self._detail("Collecting the logs")
+        try:
+            logs = diagnostics.collect(self._account, self._workspace, self._network, self._name)
+        except Exception as error:  # the next stages do not need them
+            logs = {"Instances": f"Not available: {explain(error)}"}
+        is_first = [each.result for each in self._report.stages].count(FAILED) == 1
+        self._report.logs |= {title if is_first else f"{title} ({stage.name})": text for title, text in logs.items()}
 
-    def _create_network(self) -> None:
-        self._network = network.create(self._account, self._name)
+    def _create_network(self, node_types: Collection[str]) -> None:
+        self._network = network.create(self._account, self._name, node_types)
 
-    def _ask_questions(self) -> None:
-        self._report.answers += questions.ask_all(self._account, self._network, self._name, self._detail)
-        if unanswered := [f"{each.assumption}: {each.seen}" for each in self._report.answers if each.holds is None]:
+    def _ask_questions(self, at_once: int) -> None:
+        cleanup.remove_all(self._account, self._name, self._detail, keeps_network=True)  # frees the quotas
+        answers = questions.ask_all(self._account, self._network, self._name, self._detail, at_once)
+        self._report.answers += answers
+        if unanswered := [f"{each.assumption}: {each.seen}" for each in answers if each.holds is None]:
             raise Unanswered("\n".join(unanswered))
 
     def _reach_internet(self) -> None:

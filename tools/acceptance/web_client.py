@@ -11,7 +11,7 @@ import shlex
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from tools.acceptance.account import Account, Failure, Json, TimedOut, tagged
+from tools.acceptance.account import Account, Failure, Json, TimedOut
 from tools.acceptance.network import PUBLIC_CIDR, SMALLEST_TYPE, Network, node_addresses
 from tools.acceptance.workspace import Workspace
 
@@ -82,7 +82,10 @@ class WebClient:
 def launch(account: Account, workspace: Workspace, network: Network, name: str) -> WebClient:
     ec2, name = account.ec2, f"{name}-web-client"
     group = ec2.create_security_group(
-        GroupName=name, Description="Client of an acceptance test", VpcId=network.vpc, **tagged(name, "security-group")
+        GroupName=name,
+        Description="Client of an acceptance test",
+        VpcId=network.vpc,
+        **account.tagged(name, "security-group"),
     )["GroupId"]
     rule = {"IpProtocol": "tcp", "FromPort": PORT, "ToPort": PORT, "IpRanges": [{"CidrIp": PUBLIC_CIDR}]}
     account.once_visible(ec2.authorize_security_group_ingress, GroupId=group, IpPermissions=[rule])
@@ -90,7 +93,7 @@ def launch(account: Account, workspace: Workspace, network: Network, name: str) 
         ec2.run_instances, ImageId=network.image, InstanceType=SMALLEST_TYPE, MinCount=1, MaxCount=1,
         SubnetId=network.private_subnet, SecurityGroupIds=[group], UserData=USER_DATA,
         InstanceInitiatedShutdownBehavior="terminate", MetadataOptions={"HttpTokens": "required"},
-        **tagged(name, "instance", "volume"),
+        **account.tagged(name, "instance", "volume"),
     )["Instances"]  # fmt: skip
     return WebClient(account, workspace, network, instance["PrivateIpAddress"])
 

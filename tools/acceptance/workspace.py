@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import locale
 import os
 import re
 import shlex
@@ -15,13 +16,16 @@ import threading
 import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Any
+from typing import IO, Any
 
 from tools.acceptance.account import Failure
 
 CLONE = Path(__file__).resolve().parents[2]
 # An inventory or a state of the user's would direct the commands at a real cluster.
 DROPPED_VARIABLES = ("ANSIBLE_", "TF_CLI_ARGS", "TF_DATA_DIR", "TF_VAR_", "TF_WORKSPACE", "TF_CLOUD_")
+# Ansible refuses a locale that is not installed or not UTF-8, and SSH would pass the user's on to the nodes.
+LOCALE_VARIABLES = ("LANG", "LC_")
+LOCALES = ("C.UTF-8", "en_US.UTF-8")  # older macOS lacks the first
 DEFAULT_COLLECTIONS = "~/.ansible/collections:/usr/share/ansible/collections"
 COMMAND_SECONDS, SSH_SECONDS, PROGRESS_SECONDS, END_SECONDS = 5400.0, 60.0, 20.0, 30.0
 PROGRESS_LINE = re.compile(r"TASK \[(?:\S+ : )?(.+)\] \**$|module\.nat\.(\S+: (?:Still )?\w+ing)\.\.\.")
@@ -36,9 +40,12 @@ class Workspace:
         self.folder, self._show = folder, show
         self.key, self.known_hosts = folder / "key", folder / "known_hosts"
         self._ssh_options = ["-o", f"UserKnownHostsFile={self.known_hosts}", "-o", "IdentitiesOnly=yes"]
+        (folder / "ansible.cfg").touch()
         collections = os.environ.get("ANSIBLE_COLLECTIONS_PATH", DEFAULT_COLLECTIONS)
+        dropped = DROPPED_VARIABLES + LOCALE_VARIABLES
         self._environment = {
-            **{name: value for name, value in os.environ.items() if not name.startswith(DROPPED_VARIABLES)},
+            **{name: value for name, value in os.environ.items() if not name.startswith(dropped)},
+            "LC_ALL": _installed_locale(),
             "AWS_REGION": region,
             "AWS_DEFAULT_REGION": region,
             "ANSIBLE_CONFIG": str(folder / "ansible.cfg"),
@@ -53,7 +60,6 @@ class Workspace:
         }
 
     def prepare(self) -> None:
-        (self.folder / "ansible.cfg").touch()
         self.write("empty.yml", {"all": {}})
         self.run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "acceptance", "-f", str(self.key))
         self.run("ansible-galaxy", "collection", "install", "--force", str(CLONE))
@@ -70,22 +76,23 @@ class Workspace:
         return self.run("ssh", *options, "-i", str(self.key), f"admin@{address}", command, seconds=SSH_SECONDS)
 
     def run(self, *argv: str, seconds: float = COMMAND_SECONDS) -> str:
-        """Run a program, show its progress, and return its output. Raise Failure unless it succeeds in time."""
-        lines: list[str] = []
+        """Run a program, show its progress, and return its stdout. Raise Failure unless it succeeds in time."""
+        lines: list[str] = []  # of both streams
+        results: list[str] = []
         deadline = time.monotonic() + seconds
         # In its own session, the program and its children end only through _end(), before the cleanup begins.
         process = subprocess.Popen(
-            argv, cwd=self.folder, env=self._environment, text=True, errors="replace", start_new_session=True,
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            argv, cwd=self.folder, env=self._environment, encoding="utf-8", errors="replace", start_new_session=True,
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
         )  # fmt: skip
 
-        def read() -> None:
-            for line in process.stdout or ():
-                lines.append(line)
-
-        reader = threading.Thread(target=read, daemon=True)
+        readers = [
+            threading.Thread(target=_read, args=(process.stdout, lines, results), daemon=True),
+            threading.Thread(target=_read, args=(process.stderr, lines), daemon=True),
+        ]
         try:
-            reader.start()
+            for reader in readers:
+                reader.start()
             while not _has_ended(process, PROGRESS_SECONDS) and time.monotonic() < deadline:
                 if step := current_step(lines):
                     self._show(step)
@@ -93,13 +100,14 @@ class Workspace:
             status = process.poll()
             if status is None:
                 _end(process)
-        reader.join(END_SECONDS)
+        for reader in readers:
+            reader.join(END_SECONDS)
         output = "".join(lines)
         if status != 0:
             ending = f"did not end within {seconds:.0f} s" if status is None else f"ended with exit code {status}"
             command = " ".join(word for word in argv[:2] if not word.startswith("-"))
             raise Failure("\n".join([f"`{command}` {ending}.", *error_lines(output)]), output)
-        return output
+        return "".join(results)
 
 
 def current_step(lines: list[str]) -> str:
@@ -112,6 +120,22 @@ def error_lines(output: str) -> list[str]:
     """Return the first errors of Ansible or Terraform, which may have caused the others, or else the last lines."""
     lines = ERROR_LINE.findall(output)[:MAX_ERROR_LINES] or output.strip().splitlines()[-MAX_ERROR_LINES:]
     return [line[:MAX_ERROR_LENGTH] for line in lines]
+
+
+def _installed_locale() -> str:
+    current = locale.setlocale(locale.LC_CTYPE)
+    for name in LOCALES:
+        with contextlib.suppress(locale.Error):
+            locale.setlocale(locale.LC_CTYPE, name)
+            locale.setlocale(locale.LC_CTYPE, current)
+            return name
+    return LOCALES[0]
+
+
+def _read(stream: IO[str], *targets: list[str]) -> None:
+    for line in stream:
+        for target in targets:
+            target.append(line)
 
 
 def _has_ended(process: subprocess.Popen[str], seconds: float) -> bool:

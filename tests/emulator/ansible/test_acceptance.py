@@ -11,8 +11,9 @@ import signal
 import pytest
 
 from lab.aws.settings import ACCOUNT_ID, DEBIAN_13_AMI
-from tests.support.acceptance import policies, role_credentials
+from tests.support.acceptance import policies, renewable_session, role_credentials
 from tests.support.emulator.acceptance_account import QUESTIONS, acceptance_account
+from tools.acceptance import run
 
 SSH = ("--ssh-from", "192.0.2.50")
 
@@ -45,14 +46,6 @@ def test_it_shows_its_plan_and_creates_nothing_without_a_yes(account):
     assert account.aws.calls.mutating(mark) == []
 
 
-def test_it_refuses_a_region_with_too_few_elastic_ips(account, monkeypatch):
-    monkeypatch.setattr(account.aws.settings, "elastic_ip_quota", 3)
-    mark = account.aws.calls.mark()
-    assert account.user.test("ansible", *SSH, "--yes") == 2
-    assert "needs 4 Elastic IPs, and the quota in eu-west-1 leaves 3" in account.user.output
-    assert account.aws.calls.mutating(mark) == []
-
-
 def test_a_profile_overrides_the_keys_in_the_environment(account, monkeypatch, tmp_path):
     environment = account.user.environment
     keys = [f"{name.lower()} = {value}" for name, value in environment.items() if re.match("AWS_(ACCESS|SE)", name)]
@@ -61,7 +54,7 @@ def test_a_profile_overrides_the_keys_in_the_environment(account, monkeypatch, t
     for name, value in role_credentials(account.client, "no-permissions", []).items():
         monkeypatch.setitem(environment, name, value)
     assert account.user.test("ansible", *SSH, answer="no\n") == 2
-    assert "UnauthorizedOperation" in account.user.output
+    assert "You may not create a VPC (UnauthorizedOperation)" in account.user.output
 
     assert account.user.test("ansible", *SSH, "--profile", "sand box", answer="no\n") == 2
     assert "--region eu-west-1 --profile 'sand box'" in account.user.output
@@ -131,3 +124,29 @@ def test_a_run_whose_credentials_expire_says_how_to_clean_up(crowded):
 
     assert crowded.user.run(*crowded.user.cleanup_arguments()) == 0
     assert crowded.inventory() == before
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("stage", "action"),
+    [
+        (run.CREATE_VPC, "CreateSubnet"),
+        (run.DEPLOY, "RunInstances"),
+        (run.REACH_INTERNET, "RunInstances"),
+        (run.BYPASS, "CreateNatGateway"),
+        (run.ASK, "CreateNetworkInterface"),
+        (run.CLEAN_UP, "TerminateInstances"),
+    ],
+)
+def test_credentials_that_expire_locally_leave_a_report_and_the_cleanup_command(account, stage, action, tmp_path):
+    """botocore raises RuntimeError before it sends a request."""
+    before = account.inventory()
+    with renewable_session(account.user, tmp_path) as expire:
+        assert account.run_until(stage, action, lambda _process: expire()) == 1
+    assert "Traceback" not in account.user.output
+    assert "Remove them with: python3 -m tools.acceptance cleanup" in account.user.output.splitlines()[-1]
+    assert "credentials have expired" in account.user.report()[1]["stages"][-1]["cause"]
+    assert account.inventory() != before
+
+    assert account.user.run(*account.user.cleanup_arguments()) == 0
+    assert account.inventory() == before

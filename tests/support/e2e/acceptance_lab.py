@@ -9,14 +9,22 @@ import shutil
 from contextlib import ExitStack, contextmanager
 
 from lab.aws.settings import ACCOUNT_ID
+from lab.hosts.host import File
 from lab.lab import OUT, LabSettings
 from lab.profiles import PROFILES
 from lab.vpc.fabric import OPERATOR_ADDRESS
-from tests.support.acceptance import User, inventory, user_credentials
+from tests.support.acceptance import User, add_load_balancer, inventory, user_credentials
 from tests.support.e2e.names import lab_name
 from tests.support.terraform.cluster import TofuLab
+from tools.acceptance.report import WRITES
 
 STAGES = 10
+LOCALE = {"LANG": "de_DE.ISO-8859-1", "LC_ALL": "de_DE.UTF-8"}  # neither the user's machine nor the nodes have it
+BANNER = {
+    "/etc/ssh/sshd_config.d/banner.conf": File("Banner /etc/banner\n"),
+    "/etc/banner": File("Authorized use only. Activity is logged.\n"),
+    "/etc/ssh/sshrc": File("echo 'Your password expires in 7 days.' >&2\n"),  # LogLevel does not hide this one
+}
 
 
 class AcceptanceLab(TofuLab):
@@ -30,7 +38,7 @@ class AcceptanceLab(TofuLab):
         return [*snapshot.vpcs][-1]
 
     def files_for(self, instance):
-        return {**super().files_for(instance), **self.more_files.get(instance.tags.get("Name", "")[-2:], {})}
+        return {**super().files_for(instance), **BANNER, **self.more_files.get(instance.tags.get("Name", "")[-2:], {})}
 
     def _make_client(self):
         """Add none, because the command launches its own."""
@@ -49,8 +57,12 @@ def user_on_lab(tool, folder, profile="default"):
         settings = lab.aws.settings
         settings.adopt(PROFILES[profile])
         settings.elastic_ip_quota, settings.nat_gateway_delay, settings.image_delay = 4, 8.0, 8.0
+        settings.vcpu_quota, settings.stale_reads = 10, 2.0
+        add_load_balancer(lab.client, settings.region)
         credentials = user_credentials(lab.client, tool)
-        user = User(folder, {**lab.operator.environment, **credentials}, ["ip", "netns", "exec", lab.operator_netns])
+        user = User(
+            folder, {**lab.operator.environment, **credentials, **LOCALE}, ["ip", "netns", "exec", lab.operator_netns]
+        )
         if tool == "terraform":
             stack.enter_context(user.with_opentofu(lab._endpoint, settings.region))
         before = inventory(lab.client)
@@ -77,5 +89,6 @@ def assert_passed(user):
     assert all(run["phases"] for run in data["trial"]["runs"]), "the measurement ended before the move"
     there, back = (each["addresses"] for each in data["bypass"].values())
     assert (len(there), there[0], back) == (2, *faults["crash"]["addresses"], there[::-1])
+    assert all(f"The call {action}, from a node" in text for action in WRITES.values())
     assert "Launching a new EC2 instance" in text.partition("## AWS's delays")[2].partition("\n## ")[0]
     return {answer["assumption"] for answer in data["answers"] if answer["holds"] is not True}

@@ -21,7 +21,7 @@ FAULT = {"worst_ms": 0, "connections": 1, "connections_alive": 1, "longest_pause
 RECORD = {
     "faults": dict.fromkeys(("terminate", "planned move", "crash"), FAULT),
     "runs": [{"fault": "crash", "phases": {"associate": 0.1}, "traffic": {"settled": True}}],
-    "ec2": {"runs": []},
+    "ec2": {"runs": [dict.fromkeys(("tag", "call", "release", "route", "off", "on"), 0.1)]},
     "harm": [],
     "causes": [],
 }

@@ -5,28 +5,33 @@
 from __future__ import annotations
 
 import copy
+import os
 import re
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import bypass
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import TRIAL_TAG
+from botocore.exceptions import ClientError
 
 from lab import ROOT
-from tools.acceptance import web_client
+from tools.acceptance import network, preflight, probe, run, web_client
 from tools.acceptance.__main__ import main
+from tools.acceptance.account import Failure
 from tools.acceptance.cleanup import PRODUCT_TAGS, belongs_to
-from tools.acceptance.deployers import changed_tasks
+from tools.acceptance.deployers import NODE_TYPE_SETTINGS, changed_tasks
 from tools.acceptance.network import DEBIAN_OWNER
 from tools.acceptance.report import Report, Stage, as_data, as_markdown, redact, traffic_answers, trial_failures
 from tools.acceptance.run import BYPASS_TAG
-from tools.acceptance.workspace import current_step, error_lines
+from tools.acceptance.workspace import Workspace, current_step, error_lines
 
 NAME = "nat-test-0123abcd"
 FAULT = {"worst_ms": 0, "connections": 22, "connections_alive": 22, "longest_pause_ms": 0, "addresses": ["192.0.2.1"]}
 TRIAL = {
     "faults": {name: dict(FAULT) for name in ("terminate", "planned move", "crash")},
     "runs": [{"fault": "crash", "phases": {"associate": 0.1, "routes": 0.2}, "traffic": {"settled": True}}],
+    "ec2": {"runs": [{"tag": 0.4, "call": 0.1, "release": 0.2, "route": 0.3, "off": 1.0, "on": 1.0}]},
     "harm": [],
     "causes": [],
 }
@@ -74,6 +79,9 @@ def test_only_a_tag_with_its_name_assigns_a_resource_to_a_run(tags, expected):
         (["ansible", "--set", "provision_route_table_ids=rtb-1"], "chooses provision_route_table_ids itself"),
         (["terraform", "--set", "name=nat"], "chooses name itself"),
         (["ansible", "--set", "router_replication"], "is not NAME=VALUE"),
+        (["ansible", "--tag", "Team"], "is not KEY=VALUE"),
+        (["ansible", "--tag", "evernat:pair=nat"], "sets the tag evernat:pair"),
+        (["terraform", "--set", "tags=Team"], "Pass each tag as --tag"),
         (["ansible", "--ssh-from", "office"], "'office' is no IPv4 address"),
     ],
 )
@@ -158,3 +166,116 @@ def test_it_searches_for_the_tags_that_the_product_sets():
 def test_it_trusts_the_same_debian_account_as_the_product(path):
     lines = [line for line in (ROOT / path).read_text().splitlines() if "debian" in line]
     assert set(re.findall(r"\b\d{12}\b", "\n".join(lines))) == {DEBIAN_OWNER}
+
+
+def test_it_assumes_the_instance_types_of_the_product():
+    name, default = NODE_TYPE_SETTINGS["ansible"]
+    assert f"\n{name}: {default}\n" in (ROOT / "roles/provision/defaults/main.yml").read_text()
+    name, default = NODE_TYPE_SETTINGS["terraform"]
+    block = (ROOT / "terraform/variables.tf").read_text().partition(f'variable "{name}"')[2].partition("validation")[0]
+    assert f'["{default}"]' in block
+
+
+@pytest.mark.parametrize(
+    ("tool", "old", "new"),
+    [("ansible-core", "2.9.27", "2.19.0rc1"), ("boto3", "1.34.9", "1.35.0"), ("terraform", "1.3.9", "1.10.0")],
+)
+def test_versions_are_compared_as_numbers(tool, old, new):
+    assert (len(preflight.too_old(tool, old, "")), preflight.too_old(tool, new, "")) == (1, [])
+
+
+def test_the_report_has_the_duration_of_each_write():
+    text = as_markdown(as_data(report_with("passed", trial=TRIAL), []))
+    for action, seconds in {
+        "CreateTags": 4,
+        "AssociateAddress": 1,
+        "DisassociateAddress": 2,
+        "ReplaceRoute": 3,
+    }.items():
+        assert f"| The call {action}, from a node | 0.{seconds}0 s |" in text
+
+
+def test_the_report_hides_every_public_address_but_the_clients():
+    log = "from 203.0.113.9 to 10.0.1.4 as 192.0.2.1.\n203.0.113.9, 198.51.100.7/32, 0.0.0.0/0, version 6.1.0.1.2"
+    assert as_data(report_with("passed", trial=TRIAL, logs={"sshd": log}), [])["logs"]["sshd"] == (
+        "from ADDRESS-1 to 10.0.1.4 as 192.0.2.1.\nADDRESS-1, ADDRESS-2/32, 0.0.0.0/0, version 6.1.0.1.2"
+    )
+
+
+def test_neither_a_banner_nor_the_users_locale_reaches_the_clients_log(tmp_path, monkeypatch):
+    (tmp_path / "ssh").write_text('#!/bin/sh\necho "Authorized use only" >&2\necho "1.5 $LC_ALL$LC_TIME$LANG"\n')
+    (tmp_path / "ssh").chmod(0o755)
+    monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
+    for name in ("LANG", "LC_ALL", "LC_TIME"):
+        monkeypatch.setenv(name, "de_DE.ISO-8859-1")
+    monkeypatch.setattr(web_client, "node_addresses", lambda *_unused: {"nat-a": "192.0.2.7"})
+    client = web_client.WebClient(None, Workspace(tmp_path, "eu-west-1", print), None, "10.0.2.5")
+    assert client.requests() == [(1.5, "C.UTF-8")]
+
+
+@pytest.mark.parametrize(
+    ("code", "message", "is_answer"),
+    [
+        ("NatGatewayLimitExceeded", "", False),
+        ("MaxSpotInstanceCountExceeded", "", False),
+        ("InsufficientInstanceCapacity", "", False),
+        ("PendingVerification", "", False),
+        ("ExpiredToken", "", False),
+        ("ValidationError", "The specified instance type is not eligible for Free Tier.", False),
+        ("ValidationError", "Desired capacity:2 must be between the specified min size:0 and max size:1", True),
+        ("UnauthorizedOperation", "You are not authorized to perform this operation.", True),
+        ("Resource.AlreadyAssociated", "", True),
+    ],
+)
+def test_an_error_about_the_account_answers_no_question(code, message, is_answer):
+    call = Mock(side_effect=ClientError({"Error": {"Code": code, "Message": message}}, "Call"))
+    if is_answer:
+        assert probe.outcome(call, may_be_denied=True) == code
+    else:
+        with pytest.raises(ClientError):
+            probe.outcome(call, may_be_denied=True)
+
+
+STEPS = {
+    run.CREATE_VPC: "_create_network",
+    run.REACH_INTERNET: "_reach_internet",
+    run.FAIL_OVER: "_inject_faults",
+    run.BYPASS: "_bypass",
+    run.END_BYPASS: "_end_bypass",
+    run.REMOVE: "_remove_cluster",
+    run.ASK: "_ask_questions",
+    run.CLEAN_UP: "_clean_up",
+}
+
+
+@pytest.mark.parametrize("error", [Failure("No."), KeyError("unexpected")], ids=repr)
+@pytest.mark.parametrize(
+    ("failing", "skipped"),
+    [
+        (run.CREATE_VPC, [*run.NEEDS]),
+        (run.DEPLOY, [run.REACH_INTERNET, run.DEPLOY_AGAIN, run.FAIL_OVER, run.BYPASS, run.END_BYPASS, run.REMOVE]),
+        (run.REACH_INTERNET, [run.BYPASS, run.END_BYPASS]),
+        (run.DEPLOY_AGAIN, []),
+        (run.FAIL_OVER, []),
+        (run.BYPASS, [run.END_BYPASS, run.REMOVE]),
+        (run.END_BYPASS, [run.REMOVE]),
+        (run.REMOVE, []),
+    ],
+)
+def test_a_failed_stage_skips_only_those_that_depend_on_it(failing, skipped, error, monkeypatch):
+    deployer, report, shown = Mock(), report_with(), []
+    subject = run.Run(deployer, report, shown.append, lambda: None)
+    subject._network = Mock(network.Network)
+    monkeypatch.setattr(run.diagnostics, "collect", lambda *_unused: {})
+    steps = {run.DEPLOY: deployer.deploy, run.DEPLOY_AGAIN: deployer.deploy_again}
+    for stage, method in STEPS.items():
+        steps[stage] = Mock()
+        setattr(subject, method, steps[stage])
+    steps[failing].side_effect = error
+
+    subject.execute([], 1)
+
+    expected = {**dict.fromkeys(steps, "passed"), **dict.fromkeys(skipped, "not run"), failing: "failed"}
+    assert {stage.name: stage.result for stage in report.stages} == expected
+    assert [stage.name for stage in report.stages[-2:]] == [run.ASK, run.CLEAN_UP]
+    assert "Traceback" not in "".join(shown)
