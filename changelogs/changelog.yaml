@@ -536,6 +536,9 @@ releases:
         transit gateway.
       - With the settings of another VPC or account, ``teardown`` removed the cluster
         of the same name, and released its egress IP.
+      - acceptance test - works with any locale, SSH banner or load balancer, survives
+        expired credentials, and no longer reports a quota as AWS's behavior.
+      - evernat top - no longer lists the health check's simulated client.
       minor_changes:
       - A bypass and ``to_nat_gateways`` move every route that leads to the cluster,
         whatever its table and destination. ``site`` returns them all when it ends
@@ -562,11 +565,24 @@ releases:
       - '``evernat status`` warns about a failed apt source (``apt-source``), three
         weeks without a successful patch run (``unpatched``), and the end of Debian''s
         support (``end-of-support``). Its JSON has ``takes_over`` for each instance.'
+      - acceptance test - lists all obstacles before it asks, accepts ``--tag``, continues
+        after a failed stage, asks its API questions last, and reports the duration
+        of each EC2 write.
+      - assessment - shows the length of its sample, cheaper instance types and a
+        gateway's other routes, recommends only offered types, and accepts ``--profile``.
+      - evernat measure - also times ``CreateTags`` and ``DisassociateAddress``, as
+        ``tag`` and ``release``.
+      - evernat move - says when the traffic fails back, and how to prevent that.
+      - evernat trace - accepts ``HOST`` and ``HOST:PORT``.
+      - site - ends with the cluster's status, and warns about values that YAML has
+        converted and about variables that enable only half of a feature.
+      - trial - the temporary resources get ``provision_tags``, or ``trial_tags``.
       release_summary: Released on 2027-01-01. The commands that remove or reroute
         are safe to repeat, and take all of a NAT's clients with them. No update reaches
         the active instance untested.
     fragments:
     - failover.yml
+    - first-hour.yml
     - patching.yml
     - safe-commands.yml
-    release_date: '2027-01-01'
+    release_date: '2027-01-02'
