@@ -105,7 +105,8 @@ class TrafficMeter:
         """Set the client networks to count. A service that leaves this node restarts at zero when it returns."""
         if networks != self._networks:
             self._networks, self._service_cache = networks, {}
-        self._closed = {service: self._closed.get(service, Totals()) for _first, _last, service in networks}
+        services = [service for _first, _last, service in networks if service is not None]
+        self._closed = {service: self._closed.get(service, Totals()) for service in services}
 
     def add_closed(self, connections: Iterable[Connection]) -> None:
         for key, entry_id, client, _server, counters in connections:
