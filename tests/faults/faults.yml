@@ -632,8 +632,8 @@ N8-back-while-throttled:
     - api: {at: both, what: throttle, for: 1, and_next: true}
     - isolate: {at: holder, for: 7}
     - api: {at: both, what: throttle, for: 3}
-  expect: {moves: 0, outage: fault, calls: 300}
-  eni: {vary: {action: [DetachNetworkInterface]}, expect: {log: ["that node answers probes on the ENI's address"]}}
+  expect: {moves: 0, outage: fault, calls: 300, writes: [ReplaceRoute]} # the route accompanies the first attempt, and is returned
+  eni: {vary: {action: [DetachNetworkInterface]}, expect: {writes: [], log: ["that node answers probes on the ENI's address"]}}
 
 # Both nodes have requested fencing, and the isolated one reaches EC2 again when the standby's delay ends.
 N8-heals-at-fencing:
