@@ -63,7 +63,7 @@ def test_an_address_that_others_need_is_refused(account: Migration) -> None:
 
 @METHODS
 def test_the_old_cluster_loses_access_until_a_rollback(account: Migration, failover: str) -> None:
-    account.set(repair_drift=["route", "elastic_ip"])
+    account.variables["cluster_repair_drift"] = ["route", "elastic_ip"]
     address, policy = account.deploy(failover), account.policy()
     account.set(name="nat-2", failover="elastic_ip", elastic_ips=[address["PublicIp"]], replace_default_routes=True)
     account.site()
@@ -85,7 +85,7 @@ def test_the_old_cluster_loses_access_until_a_rollback(account: Migration, failo
 
 @METHODS
 def test_a_replaced_address_stays_usable_until_the_switch(account: Migration, failover: str) -> None:
-    account.set(repair_drift=["elastic_ip"])
+    account.variables["cluster_repair_drift"] = ["elastic_ip"]
     old = account.deploy(failover)
     for fate in ("released", "free"):
         new = account.ec2.allocate_address()
