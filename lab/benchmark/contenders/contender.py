@@ -25,7 +25,7 @@ TAKEOVER_LIMIT = 240.0  # seconds until a contender counts as one that does not 
 FREEZE_SECONDS = 20.0  # how long the holder's user space stands still
 WATCH_SECONDS = 10.0  # of the client's traffic after a freeze or an isolation, at least
 # The faults that cut the holder off, each with what it loses and for how many seconds. EC2 stays reachable.
-ISOLATIONS = {PARTITION: ("ring", 20.0), PATH_FAILURE: ("internet", 90.0)}
+ISOLATIONS = {PARTITION: ("ring", 20.0), PATH_FAILURE: ("internet", 60.0)}
 MEMORY_SAMPLES = 11  # in the window of the steady state, because a monitor comes and goes
 
 
