@@ -4,7 +4,7 @@
 # Defaults of the trial role, which tests failovers from a client's point of view. meta/argument_specs.yml documents each variable.
 trial_pair: "{{ provision_name | default(inventory_hostname) }}"  # name of the cluster to test
 trial_region: "{{ provision_region | default('') }}"
-trial_tags: "{{ provision_tags | default({}) }}"  # for the test instances and their security group
+trial_tags: "{{ provision_tags | default({}, true) }}"  # for the test instances and their security group
 trial_faults: [planned_move, reboot, crash, stop]  # injected into the active node; planned_move is a switchover
 trial_hang_seconds: 120  # how long the fault `hang` lasts
 trial_runs: 3  # repetitions of each fault
