@@ -24,8 +24,8 @@ START_LIMIT = 30.0  # seconds for traffic to flow
 TAKEOVER_LIMIT = 240.0  # seconds until a contender counts as one that does not come back
 FREEZE_SECONDS = 20.0  # how long the holder's user space stands still
 WATCH_SECONDS = 10.0  # of the client's traffic after a freeze or an isolation, at least
-# The faults that cut the holder off, each with what it loses and for how many seconds. EC2 stays reachable.
-ISOLATIONS = {PARTITION: ("ring", 20.0), PATH_FAILURE: ("internet", 60.0)}
+# The faults that cut the holder off, each with what it loses and for how many seconds. EC2's endpoint is public.
+ISOLATIONS = {PARTITION: (["ring"], 20.0), PATH_FAILURE: (["internet", "api"], 50.0)}
 MEMORY_SAMPLES = 11  # in the window of the steady state, because a monitor comes and goes
 
 
@@ -115,9 +115,9 @@ def _make(contender: Contender, fault: str, holder: str) -> float:
         _let_pass(moment + FREEZE_SECONDS + WATCH_SECONDS)
         contender.settle()
     elif fault in ISOLATIONS:
-        partner, seconds = ISOLATIONS[fault]
+        partners, seconds = ISOLATIONS[fault]
         moment = time.monotonic()
-        isolation = lab.fabric.isolate(holder, [partner])
+        isolation = lab.fabric.isolate(holder, partners)
         _let_pass(moment + seconds)
         lab.fabric.heal(isolation)
         _let_pass(moment + seconds + WATCH_SECONDS)
