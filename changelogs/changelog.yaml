@@ -585,4 +585,4 @@ releases:
     - first-hour.yml
     - patching.yml
     - safe-commands.yml
-    release_date: '2027-01-02'
+    release_date: '2027-01-01'

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import contextlib
+import threading
 from functools import partial
 from types import SimpleNamespace
 from typing import Any
@@ -103,7 +104,10 @@ def test_a_start_ends_the_association_that_is_there_now(time: VirtualClock, log:
 def test_the_watchers_read_is_not_repeated(time: VirtualClock, log: Recorder, monkeypatch: pytest.MonkeyPatch) -> None:
     ec2 = StaleEc2(time, 5)
     time.sleep(60)
+    threads = set(threading.enumerate())
     assert witness_on(B, ec2, monkeypatch).read_claim().seconds_left == 0
+    for thread in set(threading.enumerate()) - threads:  # the watcher also reads the routes, in the background
+        thread.join(60)
     Flag(EIP, UNCLAIMED).set()  # as Claims does after that reading
     ec2.calls.clear()
     start_on(B, ec2, time, log).take(False, Deadline(60, time.now))

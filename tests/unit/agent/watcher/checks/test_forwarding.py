@@ -296,7 +296,7 @@ def test_a_urls_server_is_asked(monkeypatch: pytest.MonkeyPatch, capsys: pytest.
     assert capsys.readouterr().out.startswith("A client of nat-a reaches the internet.\n")
 
 
-@pytest.mark.parametrize("given", ["example.com", "ftp://example.com", "--jsn", "https://a https://b"])
+@pytest.mark.parametrize("given", ["example.com:web", "ftp://example.com", "--jsn", "https://a https://b"])
 def test_an_invalid_url_is_reported(given: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert trace.main(given.split()) == trace.UNKNOWN
     assert f"'{given}' is not a" in capsys.readouterr().err
