@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Callable
 from _evernat_core.api import ApiError
 from evernat.aws import resolver, session
 from evernat.aws.endpoint import address_of, ec2_endpoint
-from evernat.aws.imds import Metadata
+from evernat.aws.imds import Metadata, find_instance_id
 from evernat.cli.measure.base import CALL_SECONDS, POLL_INTERVAL, Refused
 from evernat.resources.eip import claim_tags, routes
 from evernat.resources.eip.association import associate
@@ -60,7 +60,7 @@ class Measurement:
         self.settings = settings
         self.client = client or Client(session.ec2_client(settings.region, settings.endpoint), settings.allocation_id)
         self.instance_type = "" if client else Metadata().item("instance-type", CALL_SECONDS)
-        self._instance_id = "" if client else Metadata().item("instance-id", CALL_SECONDS)
+        self._instance_id = "" if client else find_instance_id(Metadata(), CALL_SECONDS)
         self._flows = flows or self._reaches_ec2
         self._now = now
         self._sleep = sleep
@@ -73,6 +73,7 @@ class Measurement:
         """Check with DryRun calls that EC2 would allow the measurement."""
         settings = self.settings
         calls = [
+            claim_tags.mark(settings.allocation_id, self._instance_id, time.time()),
             {"Action": "DisassociateAddress", "AssociationId": self._association()},
             associate(settings.allocation_id, settings.interface_id, settings.private_ip),
             *(routes.write(route, settings.interface_id) for route in self._own_routes()),

@@ -127,9 +127,9 @@ def test_a_route_to_a_gateway_stays(aws, subject):
 
 def test_without_interrupt_ec2_is_only_asked_whether_it_would(aws: Aws, subject: Measurement) -> None:
     subject.dry_run()
-    assert aws.rehearsed == ["DisassociateAddress", "AssociateAddress", "ReplaceRoute", "ReplaceRoute"]
+    assert aws.rehearsed == ["CreateTags", "DisassociateAddress", "AssociateAddress", "ReplaceRoute", "ReplaceRoute"]
     assert aws.number == 1
-    _off, on, *routes = (each.args[0] for each in aws.ec2.dry_run.call_args_list)
+    _tag, _off, on, *routes = (each.args[0] for each in aws.ec2.dry_run.call_args_list)
     assert (on["AllocationId"], on["NetworkInterfaceId"], on["PrivateIpAddress"]) == ("eipalloc-1", *OURS.values())
     assert {each["RouteTableId"]: each["NetworkInterfaceId"] for each in routes} == {"rtb-1": "eni-1", "rtb-2": "eni-1"}
     aws.holder = {"interface_id": "eni-2", "private_ip": "10.0.101.20"}
@@ -271,6 +271,7 @@ def test_packets_flow_if_ec2_is_reached_from_the_services_address(monkeypatch: p
     connect = Mock(side_effect=[Mock(), TimeoutError])
     monkeypatch.setattr(eip.resolver, "connect", connect)
     monkeypatch.setattr(eip.session, "ec2_client", lambda region, endpoint: endpoint)
+    monkeypatch.setattr(eip, "find_instance_id", Mock())
     monkeypatch.setattr(eip, "Metadata", lambda: Mock(**{"item.return_value": "t3.small"}))
     made = Measurement("nat-a", Mock(**OURS, endpoint="https://ec2.example"))
     assert (made.client.ec2, made.instance_type) == ("https://ec2.example", "t3.small")
@@ -282,6 +283,7 @@ def test_without_an_endpoint_the_regions_own_is_asked(monkeypatch: pytest.Monkey
     connect, client = Mock(), Mock()
     monkeypatch.setattr(eip.resolver, "connect", connect)
     monkeypatch.setattr(eip.session, "ec2_client", client)
+    monkeypatch.setattr(eip, "find_instance_id", Mock())
     monkeypatch.setattr(eip, "Metadata", Mock())
     Measurement("nat-a", Mock(**vars(SETTINGS), endpoint=None))._flows()
     client.assert_called_once_with("eu-west-1", None)
