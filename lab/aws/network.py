@@ -13,6 +13,7 @@ from moto.ec2.models.internet_gateways import InternetGatewayBackend
 from moto.ec2.models.security_groups import SecurityGroupBackend, SecurityGroupRule
 from moto.ec2.models.subnets import Subnet, SubnetBackend
 from moto.ec2.models.vpcs import VPCBackend
+from moto.ec2.responses.vpcs import VPCs
 
 from lab.aws import interfaces, ipv6_blocks, zones
 from lab.aws.errors import refusal
@@ -143,10 +144,16 @@ def _has_objects(backend: Any, vpc_id: str) -> bool:
     return any(group.vpc_id == vpc_id for group in all_groups(backend))
 
 
+def respond_create_vpc(self: Any) -> Any:
+    world().end_dry_run()  # moto ignores DryRun in this call
+    return _respond_create_vpc(self)
+
+
 def apply() -> None:
     """Put all of this in moto's place."""
     global _create_subnet, _delete_subnet, _delete_security_group, _detach_internet_gateway
-    global _delete_vpc, _delete_route_table
+    global _delete_vpc, _delete_route_table, _respond_create_vpc
+    _respond_create_vpc = replace(VPCs, "create_vpc", respond_create_vpc)
     # Accounts here have no default VPC.
     replace(EC2Backend, "create_default_vpc", no_default_vpc)
     # A subnet is in a zone of its region, and gives no public addresses unless it is told to.
@@ -165,6 +172,7 @@ def apply() -> None:
     _delete_route_table = replace(EC2Backend, "delete_route_table", delete_route_table)
 
 
+_respond_create_vpc: Any = None
 _create_subnet: Any = None
 _delete_subnet: Any = None
 _delete_security_group: Any = None
