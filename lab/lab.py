@@ -218,16 +218,7 @@ class Lab:
 
     def _claim(self) -> None:
         """Take the lab's name for this process: a second lab of that name would purge this one."""
-        RUN.mkdir(parents=True, exist_ok=True)
-        claim = (RUN / f"{self.settings.name}.lock").open("a")
-        try:
-            fcntl.flock(claim, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            claim.close()
-            raise LabError(f"a lab called {self.settings.name} is running already: end it, or wait for it") from None
-        claim.truncate(0)
-        print(os.getpid(), file=claim, flush=True)  # for lab/up --down
-        self._lock = claim
+        self._lock = lock(self.settings.name)
 
     def down(self) -> None:
         """Remove everything: hosts, namespaces, state."""
@@ -702,6 +693,20 @@ def link_name(device_index: int) -> str:
 def hostname_of(instance: InstanceRecord) -> str:
     """EC2's name for a host: ip-10-0-1-11."""
     return "ip-" + str(ipaddress.ip_address(instance.private_ip or "0.0.0.0")).replace(".", "-")
+
+
+def lock(name: str) -> IO[str]:
+    """Lock a lab's name until the returned file is closed. Raise LabError if another process has it."""
+    RUN.mkdir(parents=True, exist_ok=True)
+    file = (RUN / f"{name}.lock").open("a")
+    try:
+        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        file.close()
+        raise LabError(f"a lab called {name} is running already: end it, or wait for it") from None
+    file.truncate(0)
+    print(os.getpid(), file=file, flush=True)  # for lab/up --down
+    return file
 
 
 def purge(name: str) -> None:

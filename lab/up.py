@@ -20,7 +20,7 @@ from pathlib import Path
 
 from lab.hosts.errors import HostError
 from lab.hosts.wait import wait_until
-from lab.lab import OUT, RUN, Lab, LabError, LabSettings, purge
+from lab.lab import OUT, RUN, Lab, LabError, LabSettings, lock, purge
 from lab.pair import Pair
 from lab.profiles import PROFILES, Profile
 from lab.vpc.fabric import SERVER_ADDRESSES
@@ -76,11 +76,11 @@ def stay(settings: LabSettings, profile: Profile) -> None:
 def running_pid(name: str) -> int | None:
     """Return the process that has the lab's lock. A killed one has left only its files."""
     try:
-        with (RUN / f"{name}.lock").open() as lock:
+        with (RUN / f"{name}.lock").open() as file:
             try:
-                fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+                fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
             except BlockingIOError:
-                return int(lock.read() or 0) or None
+                return int(file.read() or 0) or None
     except FileNotFoundError:
         pass
     return None
@@ -118,8 +118,9 @@ def down(name: str) -> None:
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, signal.SIGTERM)
         wait_until(f"the lab {name} is gone", lambda: not running_pid(name), DOWN_LIMIT, lambda: f"pid {pid}")
-    purge(name)
-    (RUN / f"{name}.lock").unlink(missing_ok=True)
+    with lock(name):  # another lab of this name may have started meanwhile
+        purge(name)
+        (RUN / f"{name}.lock").unlink()
 
 
 def main() -> None:
