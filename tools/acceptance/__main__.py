@@ -97,7 +97,7 @@ def _connect(options: argparse.Namespace) -> tuple[Account, str]:
     account = Account(session, tags(options))
     if os.environ.get("AWS_ACCESS_KEY_ID"):  # boto3 prefers the keys, and Ansible refuses to get both
         os.environ.pop("AWS_PROFILE", None)
-    return account, account.clients["sts"].get_caller_identity()["Account"]
+    return account, account.id
 
 
 def _use_profile(profile: str) -> None:

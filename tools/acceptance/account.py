@@ -9,6 +9,7 @@ import secrets
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
+from functools import cached_property
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
@@ -58,6 +59,10 @@ class Account:
     def new_client(self, service: str, **credentials: str) -> Any:
         with self._lock:  # sessions are not thread-safe
             return self._session.client(service, config=Config(retries={"mode": "standard"}), **credentials)
+
+    @cached_property
+    def id(self) -> str:
+        return str(self.clients["sts"].get_caller_identity()["Account"])
 
     def is_aws(self) -> bool:
         """Return whether all endpoints belong to AWS, and not to an emulator."""

@@ -29,7 +29,8 @@ from tools.acceptance.account import (
 # These have the cluster's name, which is the run's. The resources of `trial` and `bypass` may have no other tag.
 PRODUCT_TAGS = ["evernat:pair", "evernat:host", "evernat:trial", "evernat:gateway-for"]
 NAME_TAGS = [RUN_TAG, *PRODUCT_TAGS]
-PASS_SECONDS, LIMIT_SECONDS = 3.0, 1200.0
+PASS_SECONDS = 3.0
+LIMIT_SECONDS = 1200.0
 CLEAN_PASSES = 2  # EC2 may not list a resource that was created a moment ago
 DENIED_PASSES = 5  # without progress, before giving up
 BLOCKED_PASSES = 30  # the same, if a foreign resource is in the VPC. AWS removes its own ENIs with a delay
@@ -38,13 +39,15 @@ BILLED_KINDS = ("Auto Scaling group", "instance", "NAT gateway", "Elastic IP", "
 
 
 class Resource(NamedTuple):
-    label: str
+    kind: str
+    key: str  # its ID or name
     delete: Callable[[], object]
     is_busy: bool = False  # AWS is still working on it, so it cannot be deleted now
     is_product: bool = True  # the playbooks or the module created it, and not this program
 
-    def is_any_of(self, kinds: Collection[str]) -> bool:
-        return self.label.rpartition(" ")[0] in kinds
+    @property
+    def label(self) -> str:
+        return f"{self.kind} {self.key}"
 
 
 Finder = Callable[[Account, str], Iterator[Resource]]
@@ -166,7 +169,7 @@ def remove_all(
     previous: list[str] = []
     while True:
         search = find(account, name, services)
-        resources = [each for each in search.resources if not (keeps_network and each.is_any_of(NETWORK_KINDS))]
+        resources = [each for each in search.resources if not (keeps_network and each.kind in NETWORK_KINDS)]
         labels = [resource.label for resource in resources]
         if labels and labels != previous:
             show(f"{len(labels)} left, such as {labels[0]}")
@@ -177,11 +180,12 @@ def remove_all(
         is_waiting = labels != previous or any(resource.is_busy for resource in resources)
         stalled_passes = 0 if is_waiting else stalled_passes + 1
         is_denied = stalled_passes >= DENIED_PASSES and any(map(_is_permanent, errors.values()))
-        is_blocked = stalled_passes >= BLOCKED_PASSES and _blockers(account, name)
-        if is_denied or is_blocked or time.monotonic() > deadline:
+        gives_up = is_denied or time.monotonic() > deadline
+        may_be_blocked = bool(labels) and (gives_up or stalled_passes >= BLOCKED_PASSES)
+        blockers = _blockers(account, name, {each.key for each in resources}) if may_be_blocked else []
+        if gives_up or blockers:
             reasons = {label: explain(error) for label, error in errors.items()}
             remaining = {**dict.fromkeys(labels, "AWS has not deleted it yet"), **reasons}
-            blockers = _blockers(account, name) if labels else []
             return [*(f"{label}: {reason}" for label, reason in remaining.items()), *blockers]
         previous = labels
         time.sleep(PASS_SECONDS)
@@ -189,8 +193,8 @@ def remove_all(
 
 def describe_leftovers(search: Search) -> list[str]:
     """Return lines that say what still exists, and which of that costs money."""
-    billed = [each.label for each in search.resources if each.is_any_of(BILLED_KINDS)]
-    free = [each.label for each in search.resources if not each.is_any_of(BILLED_KINDS)]
+    billed = [each.label for each in search.resources if each.kind in BILLED_KINDS]
+    free = [each.label for each in search.resources if each.kind not in BILLED_KINDS]
     lines = []
     if billed:
         lines.append(f"These still exist, and cost money: {', '.join(billed)}.")
@@ -224,9 +228,9 @@ def _ec2_resources(kind: Ec2Kind, account: Account, name: str) -> Iterator[Resou
     for each in account.items("ec2", kind.describe, kind.path, **parameters):
         state = each["State"]["Name"] if isinstance(each.get("State"), dict) else each.get("State")
         if belongs_to(name, tags_of(each)) and state not in kind.gone_states:
-            label, delete = f"{kind.label} {each[kind.id_key]}", partial(_delete_ec2, kind, account, each)
+            delete = partial(_delete_ec2, kind, account, each)
             is_product = not tags_of(each).keys().isdisjoint(PRODUCT_TAGS)
-            yield Resource(label, delete, state in kind.busy_states, is_product)
+            yield Resource(kind.label, each[kind.id_key], delete, state in kind.busy_states, is_product)
 
 
 def _delete_ec2(kind: Ec2Kind, account: Account, resource: Json) -> None:
@@ -243,18 +247,21 @@ def _vpc_ids(account: Account, name: str) -> list[str]:
 
 def _additions(account: Account, name: str) -> Iterator[Resource]:
     for vpc in _vpc_ids(account, name):
-        for label, delete in foreign.removable(account, vpc):
-            yield Resource(label, delete, is_product=False)
+        for kind, key, delete in foreign.removable(account, vpc):
+            yield Resource(kind, key, delete, is_product=False)
 
 
-def _blockers(account: Account, name: str) -> list[str]:
-    """Return a line for each foreign resource that keeps the run's VPC from being deleted."""
+def _blockers(account: Account, name: str, own_ids: Collection[str]) -> list[str]:
+    """Return a line for each foreign resource that keeps the run's VPC from being deleted.
+
+    `own_ids` are those of the run's remaining resources. The ENI of its instance or NAT gateway may have no tags.
+    """
     try:
         found = [
             (vpc, label)
             for vpc in _vpc_ids(account, name)
             for label, resource in foreign.contents(account, vpc)
-            if not belongs_to(name, tags_of(resource))
+            if not belongs_to(name, tags_of(resource)) and foreign.owner_of(resource) not in own_ids
         ]
     except AWS_ERRORS:
         return []  # the search has reported the error
@@ -270,20 +277,20 @@ def _groups(account: Account, name: str) -> Iterator[Resource]:
     for group in scaling_groups(account, name):
         key = group["AutoScalingGroupName"]
         delete = partial(account.autoscaling.delete_auto_scaling_group, AutoScalingGroupName=key, ForceDelete=True)
-        yield Resource(f"Auto Scaling group {key}", delete, group.get("Status") == "Delete in progress")
+        yield Resource("Auto Scaling group", key, delete, group.get("Status") == "Delete in progress")
 
 
 def _stacks(account: Account, name: str) -> Iterator[Resource]:
     for stack in account.items("cloudformation", "describe_stacks", "Stacks"):
         if belongs_to(name, tags_of(stack)) and stack["StackStatus"] != "DELETE_COMPLETE":
             delete = partial(account.clients["cloudformation"].delete_stack, StackName=stack["StackId"])
-            yield Resource(f"stack {stack['StackName']}", delete, stack["StackStatus"] == "DELETE_IN_PROGRESS")
+            yield Resource("stack", stack["StackName"], delete, stack["StackStatus"] == "DELETE_IN_PROGRESS")
 
 
 def _alarms(account: Account, name: str) -> Iterator[Resource]:
     for alarm in account.items("cloudwatch", "describe_alarms", "MetricAlarms", AlarmNamePrefix=f"evernat/{name}"):
         delete = partial(account.clients["cloudwatch"].delete_alarms, AlarmNames=[alarm["AlarmName"]])
-        yield Resource(f"alarm {alarm['AlarmName']}", delete)
+        yield Resource("alarm", alarm["AlarmName"], delete)
 
 
 def _profiles(account: Account, name: str) -> Iterator[Resource]:
@@ -297,7 +304,7 @@ def _profiles(account: Account, name: str) -> Iterator[Resource]:
         if key.startswith(name):
             profile = account.iam.get_instance_profile(InstanceProfileName=key)["InstanceProfile"]  # with its tags
             if belongs_to(name, tags_of(profile)):
-                yield Resource(f"instance profile {key}", partial(delete, profile))
+                yield Resource("instance profile", key, partial(delete, profile))
 
 
 def _roles(account: Account, name: str) -> Iterator[Resource]:
@@ -310,7 +317,7 @@ def _roles(account: Account, name: str) -> Iterator[Resource]:
 
     for key in account.items("iam", "list_roles", "Roles[].RoleName"):
         if key.startswith(name) and belongs_to(name, tags_of(account.iam.get_role(RoleName=key)["Role"])):
-            yield Resource(f"IAM role {key}", partial(delete, key))
+            yield Resource("IAM role", key, partial(delete, key))
 
 
 def _buckets(account: Account, name: str) -> Iterator[Resource]:
@@ -324,4 +331,4 @@ def _buckets(account: Account, name: str) -> Iterator[Resource]:
 
     for bucket in s3.list_buckets()["Buckets"]:
         if bucket["Name"].startswith(f"{name}-"):
-            yield Resource(f"bucket {bucket['Name']}", partial(delete, bucket["Name"]))
+            yield Resource("bucket", bucket["Name"], partial(delete, bucket["Name"]))

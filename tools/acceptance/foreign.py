@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 from functools import partial
 
@@ -30,14 +31,21 @@ def contents(account: Account, vpc: str) -> Iterator[tuple[str, Json]]:
             yield f"{kind} {each[id_key]} ({detail})" if detail else f"{kind} {each[id_key]}", each
 
 
-def removable(account: Account, vpc: str) -> Iterator[tuple[str, Callable[[], object]]]:
-    """Yield GuardDuty's resources, each with the call that deletes it. Those of other owners are only reported."""
+def owner_of(resource: Json) -> str:
+    """Return the ID of the instance or NAT gateway that an ENI belongs to, or an empty string."""
+    if gateway := re.fullmatch(r"Interface for NAT Gateway (nat-\w+)", resource.get("Description", "")):
+        return gateway[1]
+    return str(resource.get("Attachment", {}).get("InstanceId", ""))
+
+
+def removable(account: Account, vpc: str) -> Iterator[tuple[str, str, Callable[[], object]]]:
+    """Yield the kind and ID of GuardDuty's resources, and the call that deletes each. Others are only reported."""
     for endpoint in filter(_is_guarddutys, _list(account, vpc, ENDPOINT)):
         key = endpoint["VpcEndpointId"]
-        yield f"GuardDuty's {ENDPOINT} {key}", partial(account.ec2.delete_vpc_endpoints, VpcEndpointIds=[key])
+        yield f"GuardDuty's {ENDPOINT}", key, partial(account.ec2.delete_vpc_endpoints, VpcEndpointIds=[key])
     for group in filter(_is_guarddutys, _list(account, vpc, GROUP)):
         key = group["GroupId"]
-        yield f"GuardDuty's {GROUP} {key}", partial(account.ec2.delete_security_group, GroupId=key)
+        yield f"GuardDuty's {GROUP}", key, partial(account.ec2.delete_security_group, GroupId=key)
 
 
 def _list(account: Account, vpc: str, kind: str) -> list[Json]:

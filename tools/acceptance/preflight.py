@@ -19,9 +19,10 @@ from botocore.exceptions import ClientError
 from botocore.utils import parse_timestamp
 
 from tools.acceptance import network
-from tools.acceptance.account import AWS_ERRORS, Account, Failure, Json, code_of, explain, filters
+from tools.acceptance.account import AWS_ERRORS, Account, Failure, code_of, explain, filters
 from tools.acceptance.deployers import terraform_program
 from tools.acceptance.workspace import CLONE, Workspace
+from tools.assess import count_against_quota
 
 ELASTIC_IPS = 4  # one for each node, the egress IP, and one for the trial or the bypass
 INSTANCES_OF_NODE_TYPE = 4  # the nodes, and the trial's client and server
@@ -35,6 +36,7 @@ MINIMUM_VERSIONS = {
     "boto3": ("meta/ee-requirements.txt", r"boto3>=([\d.]+)"),
     "terraform": ("terraform/versions.tf", r'required_version = ">= ([\d.]+)'),
 }
+UNKNOWN = "unknown"  # as a version
 PIP_FIX = "In a virtualenv of Python 3.11 or later, run: pip install --upgrade ansible-core boto3"
 SESSION_FIX = (
     "Use a profile that renews its credentials, such as one of IAM Identity Center, with --profile. Or export a session"
@@ -95,6 +97,9 @@ class Preflight:
         problems += too_old("boto3", boto3.__version__, PIP_FIX)
         if not (shutil.which("ssh") and shutil.which("ssh-keygen")):
             problems.append("This needs ssh and ssh-keygen. Install OpenSSH's client.")
+        for tool, version in self.found.versions.items():
+            if version == UNKNOWN:
+                self.found.unchecked.append(f"The version of {tool} could not be read. The test assumes that it works.")
         yield from problems
         if not problems:
             try:
@@ -177,8 +182,8 @@ class Preflight:
 
     def _vpcs(self) -> Iterator[str]:
         quota = self._quota(VPC_QUOTA)
-        owner = self.account.clients["sts"].get_caller_identity()["Account"]  # a shared VPC counts for its owner
-        used = sum(each["OwnerId"] == owner for each in self.account.items("ec2", "describe_vpcs", "Vpcs"))
+        owners = self.account.items("ec2", "describe_vpcs", "Vpcs[].OwnerId")  # a shared VPC counts for its owner
+        used = owners.count(self.account.id)
         yield from self._shortage(1, "VPC", quota - used, quota, VPC_QUOTA)
 
     def _vcpus(self) -> Iterator[str]:
@@ -230,17 +235,11 @@ class Preflight:
             )
 
 
-def count_against_quota(addresses: list[Json]) -> int:
-    """Return how many addresses use the quota. Those of load balancers and BYOIP addresses do not."""
-    own = [each for each in addresses if not each.get("ServiceManaged")]
-    return sum(each.get("PublicIpv4Pool", "amazon") == "amazon" for each in own)
-
-
 def too_old(tool: str, version: str, fix: str) -> list[str]:
     """Return a message if the product needs a later version of a tool."""
     path, pattern = MINIMUM_VERSIONS[tool]
     [minimum] = re.findall(pattern, (CLONE / path).read_text("utf-8"))
-    if version == "unknown" or _numbers(version) >= _numbers(minimum):
+    if version == UNKNOWN or _numbers(version) >= _numbers(minimum):
         return []
     return [f"This needs {tool} {minimum} or later, and has found {version}. {fix}"]
 
@@ -258,4 +257,4 @@ def _numbers(version: str) -> list[int]:
 
 def _version(name: str, output: str) -> str:
     match = re.search(rf"^(?:{name}) v?(\d[\w.]+)", output, re.MULTILINE)
-    return match[1] if match else "unknown"
+    return match[1] if match else UNKNOWN

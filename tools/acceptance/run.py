@@ -97,18 +97,23 @@ class Run:
             for stage in stages:
                 if stage.name == ASK and not questions_at_once:
                     stage.result = SKIPPED
-                elif missing := missing_stage(stage.name, {each.name: each.result for each in stages}):
+                    continue
+                if missing := missing_stage(stage.name, {each.name: each.result for each in stages}):
                     self._detail(f'Skipping "{stage.name}", because "{missing}" has not passed.')
-                else:
-                    self._run_stage(stage, steps[stage.name])
-                if stage.result == INTERRUPTED or (
-                    stage.result == FAILED and not self._account.are_credentials_valid()
-                ):
+                    continue
+                self._run_stage(stage, steps[stage.name])
+                if self._ends_run(stage):
                     break
                 if stage.result == FAILED:
                     self._collect_logs(stage)
         finally:
             self._run_stage(last, self._clean_up)
+
+    def _ends_run(self, stage: Stage) -> bool:
+        """Return whether the user has interrupted the stage, or the credentials have expired in it."""
+        if stage.result == FAILED:
+            return not self._account.are_credentials_valid()
+        return stage.result == INTERRUPTED
 
     def _run_stage(self, stage: Stage, step: Callable[[], object]) -> None:
         began, stages = time.monotonic(), self._report.stages

@@ -13,7 +13,7 @@ from lab.aws.settings import DEBIAN_13_AMI, OPERATOR_ACCESS_KEY, OPERATOR_SECRET
 from tests.support.acceptance import add_load_balancer, policies, role_credentials
 from tests.support.emulator.acceptance_account import acceptance_account
 from tools.acceptance import cleanup, network, questions
-from tools.acceptance.account import Account
+from tools.acceptance.account import RUN_TAG, Account
 
 SSH, NAME = ("--ssh-from", "192.0.2.50"), "nat-test-0123abcd"
 
@@ -52,6 +52,7 @@ def test_all_obstacles_are_listed_at_once_before_the_first_write(account):
     account.client("ec2").modify_vpc_block_public_access_options(InternetGatewayBlockMode="block-ingress")
     account.client("ec2").enable_allowed_images_settings(AllowedImagesSettingsState="enabled")
     mark = account.aws.calls.mark()
+    before = account.inventory()
 
     assert account.user.test("terraform", *SSH, "--yes", "--set", 'instance_types=["t9.small"]') == 2
 
@@ -69,6 +70,23 @@ def test_all_obstacles_are_listed_at_once_before_the_first_write(account):
     assert [each for each in expected if not re.search(f"^- .*{each}", account.user.output, re.MULTILINE)] == []
     assert account.user.output.endswith("Nothing was created.\n")
     assert account.aws.calls.mutating(mark) == []
+    assert account.inventory() == before
+
+
+def test_the_fixes_for_quotas_and_sessions_remove_those_obstacles(account):
+    export_session(account, 60)
+    settings = account.aws.settings
+    quotas = {"L-0263D0A3": "elastic_ip_quota", "L-1216C47A": "vcpu_quota", "L-F678F1CE": "vpc_quota"}
+    for quota in quotas.values():
+        setattr(settings, quota, 0)
+    assert account.user.test("ansible", *SSH, "--yes") == 2
+
+    for code, value in re.findall(r"--quota-code (\S+) --desired-value (\d+)", account.user.output):
+        setattr(settings, quotas[code], int(value))
+    [minutes] = re.findall(r"session of more than (\d+) minutes", account.user.output)
+    export_session(account, int(minutes) + 10)
+    account.user.test("ansible", *SSH, answer="no\n")
+    assert "Type yes" in account.user.output
 
 
 def test_a_load_balancer_uses_no_quota_and_an_unreadable_quota_is_only_a_warning(account):
@@ -136,3 +154,19 @@ def test_the_cleanup_removes_what_guardduty_adds_and_names_another_blocker(accou
     assert cleanup.describe_leftovers(cleanup.find(own, NAME)) == [f"These still exist, and are free: VPC {vpc}."]
     ec2.delete_security_group(GroupId=scanner)
     assert (cleanup.remove_all(own, NAME), account.inventory()) == ([], before)
+
+
+def test_the_enis_of_the_runs_own_instance_are_not_named_as_blockers(account, own, monkeypatch):
+    monkeypatch.setattr(cleanup, "LIMIT_SECONDS", 0)
+    network.create(own, NAME)
+    ec2 = account.client("ec2")
+    subnet = ec2.describe_subnets(Filters=[{"Name": "tag-key", "Values": [RUN_TAG]}])["Subnets"][0]["SubnetId"]
+    launch = {"ImageId": DEBIAN_13_AMI, "InstanceType": "t3.small", "MinCount": 1, "MaxCount": 1, "SubnetId": subnet}
+    [instance] = ec2.run_instances(**launch, **own.tagged(NAME, "instance"))["Instances"]
+    monkeypatch.setattr(own.ec2, "terminate_instances", lambda **_parameters: None)  # EC2 has not acted yet
+    other = ec2.create_network_interface(SubnetId=subnet)["NetworkInterface"]["NetworkInterfaceId"]
+
+    remaining = cleanup.remove_all(own, NAME)
+
+    assert f"instance {instance['InstanceId']}: AWS has not deleted it yet" in remaining
+    assert [line.split()[1] for line in remaining if "does not belong" in line] == [other]

@@ -19,7 +19,6 @@ from botocore.exceptions import ClientError
 
 from _evernat_core import dependents
 from tools import assess
-from tools.acceptance import preflight
 
 ROOT = Path(__file__).parents[3]
 NOW, GIGABYTE = datetime.now(timezone.utc), 2**30
@@ -256,7 +255,7 @@ def test_the_copied_limits_agree_with_the_collection():
     for pool, manager in itertools.product(({}, {"PublicIpv4Pool": "amazon"}, {"PublicIpv4Pool": "own"}), ("", "alb")):
         addresses = [{**pool, "ServiceManaged": manager}]
         expected = elastic_ips.count_against_quota(addresses)
-        assert assess.count_against_quota(addresses) == preflight.count_against_quota(addresses) == expected
+        assert assess.count_against_quota(addresses) == expected
 
 
 @pytest.mark.parametrize(
