@@ -81,7 +81,7 @@ def test_every_trouble_of_a_host_has_its_line(pair: Site, tmp_path: Path) -> Non
     assert run.rc != 0
     for line in (
         "nat-a: the pair is maintenance. Fix: mend maintenance.",
-        "nat-b: nat-b is ec2. Fix: mend ec2.",
+        "nat-b: nat-b is ec2. If the cause persists, this run's dry run reports it.",  # its fix is to run `verify`
         "nat-b: the data path: rule 1 is missing",
     ):
         assert line in run.output
