@@ -251,7 +251,8 @@ def _describe_failback(planned: Sequence[Move], is_dry_run: bool) -> Iterator[st
     """Say when the traffic returns to the preferred nodes that it has left, and how to prevent that."""
     for move in planned:
         state = move.seen.cluster
-        if not (state and state.home == move.old and (is_dry_run or move.holder == move.new)):
+        has_moved = is_dry_run or move.holder == move.new
+        if not has_moved or not state or state.home != move.old:
             continue
         if not state.home_after:
             yield f"Automatic failback is off. To return the traffic to {move.old}, run: sudo evernat move"

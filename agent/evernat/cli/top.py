@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from evernat.pacemaker.names import Service
     from evernat.resources.settings import Settings
 
-    Network = tuple[int, int, str | None]  # the first and last address (see `_number`), and the name of the service
+    Network = tuple[int, int, str | None]  # the first and last address (see `_number`), and the service, if any
 
 
 DONE, FAILED = 0, 3  # exit codes, as in `evernat status`
@@ -237,7 +237,10 @@ def connections_in(pieces: Iterable[bytes]) -> Iterator[Connection]:
 
 
 def networks_of(served: Iterable[tuple[Service, Settings]]) -> list[Network]:
-    """Return the client networks of these services, and then the health check's client, without one. Raises OSError."""
+    """Return the client networks of these services. Raises OSError.
+
+    The addresses that the health check simulates come last. They have no service, so their traffic is not counted.
+    """
     found: list[Network] = []
     probes: list[int] = []
     for service, settings in served:

@@ -144,7 +144,8 @@ def _untested(results: Sequence[Mapping[str, object]]) -> list[str]:
 
 def _server(url: str) -> str:
     """Strip the path and query from a URL. HOST and HOST:PORT need no scheme."""
-    if "://" not in url and not url.startswith("-"):  # that is a mistyped option
+    is_mistyped_option = url.startswith("-")  # without a scheme, it is refused later
+    if "://" not in url and not is_mistyped_option:
         url = f"https://{url}"
     return "/".join(url.split("/")[:3]).partition("?")[0]
 

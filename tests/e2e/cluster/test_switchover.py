@@ -56,6 +56,31 @@ def test_it_moves_once_and_costs_no_connection(pair: PairUnderTest) -> None:
     assert constraints(pair) == before
 
 
+def test_the_advice_of_a_drain_prevents_the_failback_and_allows_it_again(pair: PairUnderTest) -> None:
+    home = pair.holder
+    peer = pair.standby
+    name = pair.name(home)
+
+    def set_failback_delay(seconds: int) -> None:
+        text = f'<nvpair id="watch-{name}-on-{name}-home_after" name="home_after" value="{seconds}"/>'
+        pair.run(peer, "cibadmin", "--modify", "--scope", "resources", "--xml-text", text)
+
+    with pair.moves() as moves, pair.traffic() as traffic:
+        output = pair.run(home, "evernat", "move", "--from", name, timeout=180)
+        prevent, allow = re.findall(r"run: sudo (crm_standby .*)", output)
+        pair.run(home, *prevent.split())
+        set_failback_delay(5)
+        try:
+            time.sleep(30)
+            assert pair.holder == peer
+            pair.run(home, *allow.split())
+            pair.wait_serving(home, 180)
+        finally:
+            set_failback_delay(300)
+        record = traffic.stop()
+    assert (moves, record.lost) == ([peer, home], 0)
+
+
 GROUPED = """
 - import_playbook: evernat.aws.verify
 - hosts: evernat_hosts

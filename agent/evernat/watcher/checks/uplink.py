@@ -79,7 +79,7 @@ class UplinkState:
         self._good = self._bad = 0  # consecutive successful and failed rounds
         self._was_good = False
         self._given_up_at = self._barred_until = -math.inf
-        self._retry_seconds = RELEASE_SECONDS
+        self._release_interval = RELEASE_SECONDS
 
     def place(self, here: bool, now: float) -> None:
         """Record whether the ENI is on this node. A change resets the state, because the probes take another path."""
@@ -112,14 +112,14 @@ class UplinkState:
     def may_give_up(self, now: float, is_diagnosed: bool = False) -> bool:
         """Return whether this node should release the ENI, provided that the peer is better."""
         has_lost_targets = self._bad >= LOST_ROUNDS and now - self._since >= self._holddown
-        may_retry = now - self._given_up_at >= self._retry_seconds
+        may_retry = now - self._given_up_at >= self._release_interval
         return bool(self._here) and (is_diagnosed or has_lost_targets) and may_retry
 
     def give_up(self, now: float) -> None:
         """Start releasing the ENI. If it is still here after RELEASE_SECONDS, the hold-down restarts from then."""
         self._given_up_at = now
         self._since = self._barred_until = now + RELEASE_SECONDS
-        self._retry_seconds = min(2 * self._retry_seconds, MAX_RETRY_SECONDS)
+        self._release_interval = min(2 * self._release_interval, MAX_RETRY_SECONDS)
 
     def end_release(self) -> None:
         """Lift the bar, because the peer has taken over. It would undo a switchover back, and delay a failover."""
@@ -127,7 +127,7 @@ class UplinkState:
 
     def recover(self) -> None:
         """End the backoff between releases, because traffic passes again."""
-        self._retry_seconds = RELEASE_SECONDS
+        self._release_interval = RELEASE_SECONDS
 
     def is_giving_up(self, now: float) -> bool:
         return now < self._barred_until
