@@ -552,10 +552,15 @@ releases:
         the address at the very moment of a failover, the failover overwrites that.
       - An error begins with the clients that have no NAT, and the command that restores
         it. ``finish_bypass`` fails while there are such clients.
+      - Every ``evernat`` command accepts ``--help``. ``evernat metrics`` no longer
+        takes an option for the name of its file.
       - Terraform - The plan check reads all route tables of the VPC, and enforces
         the preconditions of the manual. ``--outage`` no longer accepts a route that
         loses its NAT permanently.
       - The gateways and addresses of a bypass get the cluster's tags.
+      - The manual has tutorials, a generated reference, and pages on upgrading and
+        on the supported systems. ``docs/docsite/build`` builds it as a site with
+        search.
       - The playbooks ``site``, ``bypass``, ``finish_bypass``, ``to_nat_gateways``
         and ``teardown`` print the cluster's account, Region and VPC. They refuse
         an ambiguous name, and settings that describe another place.
@@ -577,12 +582,13 @@ releases:
       - site - ends with the cluster's status, and warns about values that YAML has
         converted and about variables that enable only half of a feature.
       - trial - the temporary resources get ``provision_tags``, or ``trial_tags``.
-      release_summary: Released on 2027-01-01. The commands that remove or reroute
+      release_summary: Released on 2027-01-02. The commands that remove or reroute
         are safe to repeat, and take all of a NAT's clients with them. No update reaches
         the active instance untested.
     fragments:
     - failover.yml
     - first-hour.yml
+    - help.yml
     - patching.yml
     - safe-commands.yml
-    release_date: '2027-01-01'
+    release_date: '2027-01-02'

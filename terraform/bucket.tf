@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # The S3 bucket from which the NAT instances configure themselves. Terraform writes the configuration and the Ansible
-# collection that applies it. The instances write only below hosts/. docs/terraform-reference.md lists the objects.
+# collection that applies it. The instances write only below hosts/. docs/reference/terraform.md lists the objects.
 # In names and tags, "pair" means the cluster.
 
 locals {

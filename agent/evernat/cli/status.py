@@ -49,7 +49,7 @@ def main(arguments: Sequence[str]) -> int:
         else:
             print("\n".join(format_lines(snapshots, problems, time.time(), in_colour=_use_color())))
         return exit_code(snapshots[0], problems)
-    if subcommand == "metrics" and len(options) < 2:
+    if subcommand == "metrics" and len(options) < 2 and not "".join(options).startswith("-"):
         from evernat.health import metrics
 
         return metrics.write(snapshot.take(os.geteuid() == 0), options[0] if options else "")

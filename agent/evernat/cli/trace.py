@@ -19,6 +19,7 @@ from _evernat_core import fix_phrases
 from _evernat_core.egress import WEB_PORTS
 from evernat.aws import resolver
 from evernat.aws.endpoint import FALLBACK_URL, address_of, ec2_endpoint, is_vpc_address
+from evernat.cli import usage
 from evernat.egress import condition
 from evernat.health import egress, fixes, reports, snapshot, troubles
 from evernat.kernel import data_path, foreign_rules, ipv6_router, netconfig, syn_probe, translator
@@ -67,7 +68,10 @@ class NoClients(Exception):
 
 def main(arguments: Sequence[str]) -> int:
     """Trace each service that is active on this node, and print the results."""
-    as_json, urls = "--json" in arguments, [each for each in arguments if each != "--json"]
+    if usage.asks_for_help(arguments):
+        return usage.main(arguments)
+    as_json = "--json" in arguments
+    urls = [each for each in arguments if each != "--json"]
     try:
         url = parsers.http_url(_server(" ".join(urls))) if urls else ""
     except ValueError as error:

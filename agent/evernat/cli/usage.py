@@ -42,7 +42,7 @@ USAGE = "usage: {}\nExit code of status: 0 healthy, 1 warning, 2 critical, 3 unk
 def main(arguments: Sequence[str]) -> int:
     """Handle a command line that no subcommand accepted: print help, the version or an error."""
     name = arguments[0] if arguments else ""
-    if name in ("-h", "--help", "help"):
+    if name == "help" or asks_for_help(arguments):
         sys.stdout.write(USAGE)
         return DONE
     if name in ("--version", "-V", "version"):
@@ -52,9 +52,13 @@ def main(arguments: Sequence[str]) -> int:
     return USAGE_ERROR
 
 
+def asks_for_help(arguments: Sequence[str]) -> bool:
+    return "--help" in arguments or "-h" in arguments
+
+
 def help_or_problem(arguments: Sequence[str], text: str) -> int:
     """Print a subcommand's usage `text`, as help or after invalid options. Return the exit code."""
-    if "--help" in arguments or "-h" in arguments:
+    if asks_for_help(arguments):
         sys.stdout.write(text)
         return DONE
     known = re.findall(r"(?<!\S)\[?(--?\w[\w-]*)", text)

@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """The table of the problems that `evernat status` reports, and what each means for the other commands.
 
-Metrics, alerts and docs/troubleshooting.md use the same names. No I/O. PRIVATE to the collection.
+Metrics, alerts and docs/reference/problems.md use the same names. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations

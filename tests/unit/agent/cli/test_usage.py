@@ -13,7 +13,7 @@ from unittest.mock import Mock
 import pytest
 
 from _evernat_core.api import ApiError
-from evernat import __version__
+from evernat import __version__, main
 from evernat.cli import events, move, status, top, usage
 from evernat.cli.measure import command
 from evernat.events import delivery, spool
@@ -34,6 +34,7 @@ FILES = Path(__file__).parents[4] / "roles" / "cluster" / "files"
         (["frobnicate"], "There is no command 'frobnicate'.\n"),
         (["status", "--jsn"], "evernat status does not take '--jsn'.\n"),
         (["metrics", "a", "b"], "evernat metrics does not take 'a b'.\n"),
+        (["metrics", "--json"], "evernat metrics does not take '--json'.\n"),
         ([], "usage: "),
     ],
 )
@@ -72,6 +73,14 @@ def test_it_prints_its_version(typed: str, capsys: pytest.CaptureFixture[str]) -
 @pytest.mark.parametrize("typed", ["--help", "-h"])
 def test_help_is_no_mistake(program: Any, typed: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert program([typed]) == 0
+    assert capsys.readouterr().out.startswith("usage: evernat")
+
+
+@pytest.mark.parametrize("name", usage.COMMANDS)
+def test_each_command_has_help(name, tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)  # `metrics` takes the name of a file
+    monkeypatch.setattr("sys.argv", ["evernat", name, "--help"])
+    assert main.main() == 0
     assert capsys.readouterr().out.startswith("usage: evernat")
 
 
