@@ -110,6 +110,7 @@ def detach(name: str, arguments: list[str]) -> None:
         return (RUN / name / "operator").exists() and "Ctrl-C" in log.read_text()
 
     wait_until(f"the lab {name} is there", is_there, UP_LIMIT, lambda: log.read_text()[-500:], interval=0.2)
+    print(f"The lab {name} is running. Its files are in {RUN / name}.")
 
 
 def down(name: str) -> None:
