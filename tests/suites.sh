@@ -113,7 +113,7 @@ start_suite() {
     e2e/cluster) run_shared_cluster -n 2 "${by_file[@]}" "tests/$suite" "$@" ;;
     e2e/ansible) run_pytest -n 2 "${by_file[@]}" "tests/$suite" "$@" ;;
     e2e/terraform) need_opentofu && need_gpg && run_pytest -n 2 "${by_file[@]}" "tests/$suite" "$@" ;;
-    e2e/releases) run_pytest -n 2 --dist loadgroup "tests/$suite" "$@" ;;
+    e2e/releases) need_opentofu && need_gpg && run_pytest -n 2 --dist loadgroup "tests/$suite" "$@" ;;
     kernel) need_pc_packages && need_packages qemu-system-arm qemu-efi-aarch64 && run_pytest -n 2 --dist loadgroup "tests/$suite" "$@" ;;
     *) run_pytest "tests/$suite" "$@" ;;
   esac
