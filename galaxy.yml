@@ -26,6 +26,7 @@ build_ignore:
   - terraform
   - tests
   - tools
+  - docs/reference/templates
   - nat-test-*
   - .checkov.yaml
   - .ci

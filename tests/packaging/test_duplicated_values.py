@@ -60,7 +60,8 @@ def test_the_floor_of_ansible_core() -> None:
     assert as_numbers(floor) >= as_numbers(core_floor(AMAZON))
     for role in (ROOT / "roles").iterdir():
         assert load(role / "meta" / "main.yml")["galaxy_info"]["min_ansible_version"] == floor
-    assert f"ansible-core {floor}" in (ROOT / "README.md").read_text()
+    for page in ("README.md", "docs/supported-systems.md"):
+        assert f"ansible-core {floor}" in (ROOT / page).read_text()
 
 
 def test_the_range_of_amazon_aws_ends_with_the_newest_that_is_tested() -> None:
@@ -68,7 +69,7 @@ def test_the_range_of_amazon_aws_ends_with_the_newest_that_is_tested() -> None:
     assert found
     newest = int(found[2]) - 1
     assert as_numbers(amazon_tarball().name.removeprefix("amazon-aws-").removesuffix(".tar.gz"))[0] == newest
-    assert f"amazon.aws {found[1]} to {newest}." in (ROOT / "README.md").read_text()
+    assert f"amazon.aws {found[1]} to {newest}." in (ROOT / "docs/supported-systems.md").read_text()
 
 
 def test_terraform_ignores_each_tag_that_records_a_bypass() -> None:

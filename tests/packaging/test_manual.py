@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the manual: links and files exist, commands are covered by tests, and each problem has a section."""
+"""Test the manual: links and files exist, commands are covered by tests, and figures agree."""
 
 from __future__ import annotations
 
@@ -11,11 +11,10 @@ from pathlib import Path
 import pytest
 import yaml
 
-from _evernat_core.problems import KINDS
 from lab import ROOT
 from lab.released import RELEASES
-from tests.support.docs import manual, role_readme
-from tests.support.docs.role_readme import NAMES
+from tests.support.docs import manual, roles, tutorial
+from tests.support.docs.roles import NAMES
 
 LIBRARY = ROOT / "agent" / "evernat"
 PAGES = [
@@ -30,6 +29,7 @@ PAGES = [
     *(ROOT / "roles").glob("*/README.md"),
     ROOT / "agent" / "README.md",
 ]
+PRINTED_BY_RELEASES = ("roles/*/files/*", "agent", "plugins", "terraform")
 COPY = re.compile(r"^<!-- (\S+) -->\n```\w+\n(.*?)^```$", re.M | re.S)
 
 
@@ -51,8 +51,8 @@ def test_each_link_leads_somewhere(page: Path) -> None:
 
 @pytest.mark.parametrize(
     "where",
-    [("--", "agent", "roles", "plugins", "playbooks", "terraform"), (*RELEASES, "--", "roles/*/files/*")],
-    ids=["this version", "instances of earlier releases"],
+    [("--", "agent", "roles", "plugins", "playbooks", "terraform", "tools"), (*RELEASES, "--", *PRINTED_BY_RELEASES)],
+    ids=["this version", "earlier releases"],
 )
 def test_each_link_in_messages_and_alerts_resolves(where: tuple[str, ...]) -> None:
     search = ["git", "grep", "-ohE", r"docs/[a-z/-]+\.md(#[a-z0-9-]+)?", *where, ":!*.md"]
@@ -70,10 +70,6 @@ def test_each_section_that_a_message_quotes_exists() -> None:
         assert f"# {title}\n" in (ROOT / path).read_text()
 
 
-def test_the_readme_stays_short() -> None:
-    assert len((ROOT / "README.md").read_text().split()) <= 800
-
-
 def test_the_readme_and_the_timeline_repeat_the_measured_times() -> None:
     def rows(page: Path) -> list[list[str]]:
         found = re.findall(r"^\| ((?:(?:Single|Multi)-AZ, |Standby in another AZ).*) \|$", page.read_text(), re.M)
@@ -88,8 +84,8 @@ def test_the_readme_and_the_timeline_repeat_the_measured_times() -> None:
 
 
 def test_each_variable_that_is_named_exists() -> None:
-    known = {name for role in NAMES for name in role_readme.options(role)}
-    for page in manual.DOCS.glob("*.md"):
+    known = {name for role in NAMES for name in roles.options(role)}
+    for page in [*manual.PAGES, *manual.DOCS.glob("tutorials/*.md")]:
         assert set(re.findall(rf"\b(?:{'|'.join(NAMES)})_\w+", page.read_text())) <= known, page.name
 
 
@@ -119,15 +115,21 @@ def test_each_playbook_that_is_named_is_there() -> None:
     assert {name for name in named if not (ROOT / "playbooks" / f"{name}.yml").exists()} == set()
 
 
-def test_the_end_of_site_is_as_the_manual_shows_it() -> None:
-    plays = yaml.safe_load((ROOT / "playbooks" / "verify.yml").read_text())
-    tasks = {task["name"]: task for play in plays for task in play.get("tasks", [])}
-    message = tasks["Show the cluster status"]["ansible.builtin.debug"]["msg"]
-    (shown,) = re.findall(r'"msg": "(.* is active for .*)"', (manual.DOCS / "ansible.md").read_text())
-    fixed = [re.escape(part.strip()) for part in re.split(r"\{\{.*?\}\}", message)]
-    assert re.fullmatch(".+".join(fixed), shown)
+@pytest.mark.parametrize("page", ["lab", "terraform", "ansible"])
+def test_each_command_of_a_tutorial_is_run(page: str) -> None:
+    text = (manual.DOCS / "tutorials" / f"{page}.md").read_text()
+    assert len(list(tutorial.steps(page))) == text.count("```") // 2
 
 
-def test_each_problem_has_a_runbook_section() -> None:
-    sections = re.findall(r"^### `([\w-]+)`$", (manual.DOCS / "troubleshooting.md").read_text(), re.M)
-    assert sorted(KINDS) == sorted(sections)
+@pytest.mark.parametrize(
+    ("output", "is_match"),
+    [
+        ("PLAY\nnat-b is active for 192.0.2.9 after 12.5 s\nmore\n22 of 22 alive, and so on", True),
+        ("nat-a is active for 192.0.2.9 after 12.5 s\n22 of 22 alive, and so on", False),
+        ("nat-b is active for 192.0.2.9 after 12.5 s\n21 of 22 alive, and so on", False),
+        ("22 of 22 alive, and so on\nnat-b is active for 192.0.2.9 after 12.5 s", False),
+    ],
+)
+def test_a_tutorials_output_may_differ_only_in_addresses_and_times(output: str, is_match: bool) -> None:
+    shown = "...\nnat-b is active for 198.51.100.1 after 4.1 s\n22 of 22 alive, ...\n"
+    assert tutorial.matches(shown, output) is is_match

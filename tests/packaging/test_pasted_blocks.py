@@ -18,7 +18,12 @@ from lab import ROOT
 from tests.support.docs import manual
 from tests.support.docs.shell import Result, paste
 
-PAGES = [ROOT / "README.md", *sorted(ROOT.glob("terraform/**/README.md")), *sorted(manual.DOCS.glob("*.md"))]
+PAGES = [
+    ROOT / "README.md",
+    *sorted(ROOT.glob("terraform/**/README.md")),
+    *manual.PAGES,
+    *sorted(manual.DOCS.glob("tutorials/*.md")),
+]
 FENCE = re.compile(r"^(?P<indent> *)```(?P<language>\w*)[^\n]*\n(?P<lines>.*?)^(?P=indent)```$", re.M | re.S)
 TEXT_TOOLS = ("awk", "cut", "sort", "tr", "wc", "xargs")  # the only programs that are no stubs
 # The commands that may run after an error. Every other command counts as a change.
@@ -28,8 +33,7 @@ HARMLESS = re.compile(
     | python3\ \S+/(check_plan|show_status)\.py
     | terraform\ show\b
     | sudo\ journalctl\b
-    | sudo\ evernat\ move\ .*--check$
-    | sudo\ \./tests/run$""",
+    | sudo\ evernat\ move\ .*--check$""",
     re.X,
 )
 # Logs its call, and fails if that is call number $FAIL_AT. Its responses let each block run to its end.
@@ -56,8 +60,8 @@ esac
 
 
 def blocks() -> dict[str, str]:
-    """Return the commands of each block, by page and line."""
-    found = {}
+    """Return the commands of each block, by page and line, and the scripts that the manual says to paste."""
+    found = {path.name: path.read_text() for path in manual.SCRIPTS.values()}
     for page in PAGES:
         text = page.read_text()
         for block in FENCE.finditer(text):

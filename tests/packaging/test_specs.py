@@ -17,8 +17,7 @@ import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
 
 from lab import ROOT
-from tests.support.docs import role_readme
-from tests.support.docs.role_readme import NAMES, ROLES
+from tests.support.docs.roles import NAMES, ROLES
 
 
 def load(path: Path) -> Any:
@@ -101,11 +100,6 @@ def test_the_spec_matches_the_defaults(role: str) -> None:
             # An empty one is none: the description says what holds then.
             is_told = defaults[name] in ("", [], None) or "{{" in defaults[name]
             assert is_told, f"{name} has a fixed default that the spec does not tell"
-
-
-@pytest.mark.parametrize("role", NAMES)
-def test_the_readme_lists_the_variables_of_the_spec(role: str) -> None:
-    assert role_readme.written(role) == role_readme.table(role), "write it: python3 tests/support/docs/role_readme.py"
 
 
 @pytest.mark.parametrize(("role", "entry"), entry_points())

@@ -25,11 +25,7 @@ def policies(*more_files):
 
 def user_credentials(client, tool):
     """Return the credentials of a new role with the policies that the manual names."""
-    documents = policies()
-    if tool == "terraform":
-        documents += re.findall(
-            r"^```json\n(.*?)^```$", (ROOT / "docs/terraform-reference.md").read_text(), re.M | re.S
-        )
+    documents = policies("terraform/operator-policy.json") if tool == "terraform" else policies()
     return role_credentials(client, f"{tool}-user", documents)
 
 

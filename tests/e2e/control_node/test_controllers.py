@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the README's commands verbatim on a fresh Debian system, from installation to a working NAT and teardown.
+"""Run the commands of the README and of the Ansible tutorial verbatim on a fresh Debian system.
 
 They run as an ordinary user with sudo, in a clone of this repository. Only the IDs from the user's VPC are substituted
 into the examples.
@@ -27,11 +27,13 @@ from lab.aws import tls
 from lab.aws.listener import Listener, bound_socket
 from lab.hosts import image
 from lab.hosts.host import File, Host
-from lab.lab import CHECK_IP_ADDRESS, CHECK_IP_NAME, QUICK_DELAYS, Lab, LabSettings
+from lab.lab import CHECK_IP_ADDRESS, CHECK_IP_NAME, QUICK_DELAYS, Delays, Lab, LabSettings
 from lab.netns import enter
 from lab.operator import amazon_tarball, changed_in
 from lab.vpc.fabric import SERVER_ADDRESSES
-from tests.support.docs import manual
+from tests.support.acceptance import inventory
+from tests.support.docs import manual, tutorial
+from tests.support.e2e.new_vpc_lab import NewVpcLab
 from tests.support.e2e.registries import GIT, NAMES, Registries
 
 LIMIT = 1800.0  # seconds for one command
@@ -142,10 +144,10 @@ def what_a_user_has(lab: Lab) -> Mapping[str, str | bytes | File]:
 
 
 @contextmanager
-def fresh(release: str, folder: Path) -> Iterator[Controller]:
+def fresh(release: str, folder: Path, kind: type[Lab] = Lab, delays: Delays = QUICK_DELAYS) -> Iterator[Controller]:
     """A fresh Debian beside an account with a VPC in two zones."""
     with (
-        Lab(LabSettings(name=f"control{release}", delays=QUICK_DELAYS, zones=2)) as lab,
+        kind(LabSettings(name=f"control{release}", delays=delays, zones=2)) as lab,
         registries(lab, release, folder),
     ):
         host = Host("controller", image.ensure(release), lab.hosts_root, lab.operator_netns, hostname="controller")
@@ -159,6 +161,14 @@ def fresh(release: str, folder: Path) -> Iterator[Controller]:
             yield Controller(host, lab)
         finally:
             host.destroy()
+
+
+def test_the_tutorial_works_and_leaves_nothing(tmp_path: Path) -> None:
+    """This runs before the module's fixture exists, so that there is one lab at a time."""
+    with fresh("trixie", tmp_path, NewVpcLab, Delays(association=2.0, route=2.0)) as controller:
+        empty = inventory(controller.lab.client)
+        tutorial.follow("ansible", controller.type, f"{HOME}/variables")
+        assert inventory(controller.lab.client) == empty
 
 
 @pytest.fixture(scope="module", params=["trixie", pytest.param("bookworm", marks=pytest.mark.on_request)])
@@ -190,7 +200,7 @@ def test_the_readme_leads_to_a_pair_and_back(controller: Controller) -> None:
     controller.type(PREPARE)
     controller.type(controller.fill_in("pair.yml"))
 
-    names = [name for line in PLAY for name in re.findall(r"evernat\.aws\.(\w+)", line)]
+    names = [name for line in PLAY for name in re.findall(r"(?:evernat\.aws\.|playbooks/)(\w+)", line)]
     assert names == ["site", "verify", "switchover", "upgrade", "teardown"]
     for name, line in zip(names, PLAY):
         changed = changed_in(controller.type(ACTIVATE, line))
@@ -218,4 +228,4 @@ def test_the_other_kind_of_pair(controller: Controller) -> None:
 def test_a_commit_is_installed_as_documented(controller: Controller) -> None:
     lines = [line for _page, place, line in manual.commands() if place == "in-clone"]
     assert sum("ansible-galaxy collection install " in line for line in lines) == 2
-    assert "evernat.aws:" in controller.type("rm -rf ~/.ansible", *lines)
+    assert "evernat.aws:" in controller.type("rm -rf ~/.ansible", ACTIVATE, *lines)

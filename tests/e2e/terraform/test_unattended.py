@@ -4,13 +4,12 @@
 
 from __future__ import annotations
 
-import re
 import time
 
 import pytest
 
 from lab.services import Services
-from tests.support.docs import manual
+from tests.support.docs import tutorial
 from tests.support.e2e import unattended
 from tests.support.terraform.cluster import Clients, cluster_on_lab, dead_connections
 
@@ -50,13 +49,14 @@ def test_a_failover_by_the_api_alone_pages_nobody_and_the_replacement_catches_up
     lab, lost = cluster.lab, cluster.instances()["nat-a"]
     bucket = lab.client("s3").list_buckets()["Buckets"][0]["Name"]
     show = f"python3 ../terraform/show_status.py {bucket} # needs aws "
-    find, stop = (line for _page, _place, line in manual.commands() if re.search("--public-ips|--skip-os", line))
-    find = find.replace("EGRESS_IP", cluster.tofu.outputs()["nat_public_ips"][0])
+    [chain] = (step.command for step in tutorial.steps("terraform") if "--skip-os-shutdown" in step.command)
+    _ip, find, stop = chain.split(" &&\n")
+    find = f'ip={cluster.tofu.outputs()["nat_public_ips"][0]}\n{find}\necho "$active"'
     with Clients(lab) as clients:
         clients.add("client")
         assert cluster.tofu.shell(show).count("active, up to date") == 3
         assert cluster.tofu.shell(find).strip() == lost
-        cluster.tofu.shell(stop.replace("INSTANCE", lost))
+        cluster.tofu.shell(f"active={lost}\n{stop}")
         clients.wait_flowing()
         assert cluster.tofu.shell(find).strip() == cluster.instances()["nat-b"]
         cluster.wait_until("the report is stale", lambda: f"{lost}  STALE" in cluster.tofu.shell(show, codes=(0, 1)))

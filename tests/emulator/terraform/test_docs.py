@@ -14,12 +14,12 @@ from rollout import model, store
 
 from lab import ROOT
 from lab.aws import Aws
-from tests.support.docs import module_readme
-from tests.support.docs.module_readme import MODULE, README
+from tests.support.docs import terraform_module
+from tests.support.docs.terraform_module import MODULE, README
 from tests.support.terraform import migration
 from tests.support.terraform.tofu import copy_module, tofu
 
-REFERENCE = ROOT / "docs/terraform-reference.md"
+REFERENCE = ROOT / "docs/reference/terraform.md"
 CODE = "\n".join(file.read_text() for file in MODULE.glob("*.tf"))
 RESOURCES = {f"{kind}.{name}" for kind, name in re.findall(r'^resource "(\w+)" "(\w+)"', CODE, re.M)}
 VPC = """
@@ -36,28 +36,13 @@ module "vpc" {
 
 def first_column(page: Path, heading: str) -> set[str]:
     """Return the names in the first column of a section's table."""
-    section = page.read_text().partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    section = page.read_text().partition(f"## {heading}\n")[2].partition("\n##")[0]
     return {name for cell in re.findall(r"^\| (.+?) \|", section, re.M) for name in re.findall(r"`(.+?)`", cell)}
 
 
-def test_the_input_and_output_tables_are_current() -> None:
-    assert README.read_text() == module_readme.updated_readme(), "Run python3 tests/support/docs/module_readme.py"
-
-
-def test_the_tables_show_types_and_required_inputs(tmp_path: Path) -> None:
-    tmp_path.joinpath("main.tf").write_text(
-        'variable "a_b" {\n  description = "Say \\"x|y\\"."\n  type = object({\n    default = string\n  })\n'
-        "  validation {\n    condition = true\n  }\n}\n"
-    )
-    assert (
-        r'| <a name="input_a_b"></a> [a\_b](#input\_a\_b) | Say "x\|y". | '
-        "<pre>object({<br/>    default = string<br/>  })</pre> | n/a | yes |"
-    ) in module_readme.tables(tmp_path).splitlines()
-
-
 def test_each_attribute_of_a_zone_is_described() -> None:
-    attributes = re.findall(r"^    (\w+) *=", module_readme.blocks("variable")["zones"]["type"], re.M)
-    assert first_column(README, "Attributes of a zone") == set(attributes)
+    attributes = re.findall(r"^    (\w+) *=", terraform_module.blocks("variable")["zones"]["type"], re.M)
+    assert first_column(ROOT / "docs/reference/settings.md", "Attributes of a zone") == set(attributes)
 
 
 def test_the_reference_lists_each_resource() -> None:
@@ -75,7 +60,7 @@ def test_the_tasks_name_only_resources_and_outputs_that_exist() -> None:
     pages = "".join(page.read_text() for page in ROOT.glob("docs/*.md"))
     named = set(re.findall(r"module\.nat\.(\w+(?:\.\w+)?)", pages))
     assert named
-    assert named <= {*RESOURCES, *module_readme.blocks("output")}
+    assert named <= {*RESOURCES, *terraform_module.blocks("output")}
 
 
 def test_the_readme_links_each_section_that_an_error_names() -> None:

@@ -200,7 +200,7 @@ def iam_action(call: Call) -> str:
 
 @pytest.mark.usefixtures("example")
 def test_the_documented_policy_has_an_action_for_each_call_of_the_provider(aws: Aws) -> None:
-    [policy] = re.findall(r"^```json\n(.*?)^```$", (ROOT / "docs/terraform-reference.md").read_text(), re.M | re.S)
+    policy = (ROOT / "terraform/operator-policy.json").read_text()
     allowed = [action for statement in json.loads(policy)["Statement"] for action in statement["Action"]]
     called = {iam_action(call) for call in aws.calls.since() if call.host == "operator"}
     needed = {action for action in called if not NOT_OF_THE_MODULE.fullmatch(action)}

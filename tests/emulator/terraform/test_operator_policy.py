@@ -1,11 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test a cluster's life under the IAM policy of docs/terraform-reference.md."""
+"""Test a cluster's life under terraform/operator-policy.json."""
 
 from __future__ import annotations
 
 import json
-import re
 from pathlib import Path
 
 import pytest
@@ -15,7 +14,7 @@ from tests.support.terraform.deployment import deployment
 from tests.support.terraform.tofu import tofu
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
-[POLICY] = re.findall(r"^```json\n(.*?)^```$", (ROOT / "docs/terraform-reference.md").read_text(), re.M | re.S)
+POLICY = (ROOT / "terraform/operator-policy.json").read_text()
 TOPIC = "arn:aws:sns:eu-west-1:123456789012:pages"
 PROVIDER = 'provider "aws" {\n  default_tags {\n    tags = { %s = "network" }\n  }\n}\n'
 

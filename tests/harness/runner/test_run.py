@@ -115,7 +115,7 @@ def test_the_suite_names_of_version_0_5_still_work() -> None:
     assert len(listed(*EARLIER_NAMES.split())) >= len(EARLIER_NAMES.split())
 
 
-@pytest.mark.parametrize("name", ["tests/none.py", "pyhton", "docs/cli.md"])
+@pytest.mark.parametrize("name", ["tests/none.py", "pyhton", "docs/ansible.md"])
 def test_an_unknown_suite_or_file_is_named(name: str) -> None:
     ended = run("tests/run", name)
     assert ended.returncode == 1

@@ -10,6 +10,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 DOCS = Path(__file__).resolve().parents[3] / "docs"
+RUNBOOK = DOCS / "reference/problems.md"
+PAGES = [*sorted(DOCS.glob("*.md")), *sorted(DOCS.glob("reference/*.md"))]  # except the tutorials
+SCRIPTS = {"cli": DOCS.parent / "tools/bypass.sh", "cli-finish": DOCS.parent / "tools/finish_bypass.sh"}
 BLOCK = re.compile(r"^(?P<indent> *)```console ?(?P<place>[\w-]*)\n(?P<lines>.*?)^(?P=indent)```$", re.M | re.S)
 # A command begins at a prompt, and continues after each line that ends with an operator or a backslash.
 COMMAND = re.compile(r"^\$ ((?:.*(?:&&|\||\\)\n)*.+)$", re.M)
@@ -17,6 +20,7 @@ COMMAND = re.compile(r"^\$ ((?:.*(?:&&|\||\\)\n)*.+)$", re.M)
 # tests/e2e/control_node/test_manual.py runs on-controller and on-controller-alone (an instance is terminated).
 # tests/e2e/control_node/test_controllers.py runs in-clone.
 # The tests of migrations and of the bypass in tests/e2e and tests/emulator/terraform run in-migration.
+# tests/support/docs/tutorial.py runs the tutorials, which have their own places.
 # The fault H10-override covers on-host-alone. The others need AWS or a special state.
 PLACES = (
     "on-host",
@@ -33,14 +37,14 @@ PLACES = (
 
 def commands() -> Iterator[tuple[str, str, str]]:
     """Yield the page, the place and the text of each command. A chain of commands counts as one."""
-    for page in sorted(DOCS.glob("*.md")):
+    for page in PAGES:
         for place, command in _commands_in(page.read_text()):
             yield page.stem, place, command
 
 
 def runbook(kind: str) -> list[str]:
     """Return the commands in the runbook's section for a kind of problem."""
-    section = (DOCS / "troubleshooting.md").read_text().partition(f"\n### `{kind}`\n")[2].partition("\n##")[0]
+    section = RUNBOOK.read_text().partition(f"\n### `{kind}`\n")[2].partition("\n##")[0]
     return [command for _place, command in _commands_in(section)]
 
 
@@ -49,11 +53,9 @@ def typed(block: str) -> list[str]:
     return COMMAND.findall(textwrap.dedent(block))
 
 
-def script(marker: str) -> str:
-    """Return the runbook's bash block after `<!-- bypass: MARKER -->`."""
-    page = (DOCS / "troubleshooting.md").read_text()
-    [found] = re.findall(rf"<!-- bypass: {marker} -->\n```bash\n(.*?)^```$", page, re.M | re.S)
-    return found
+def script(name: str) -> str:
+    """Return a script of the bypass without its header, so that its first line sets the user's variables."""
+    return re.sub(r"\A(?:#.*\n)+", "", SCRIPTS[name].read_text())
 
 
 def _commands_in(text: str) -> Iterator[tuple[str, str]]:

@@ -15,7 +15,7 @@ from lab.profiles import PROFILES
 from lab.vpc.fabric import OPERATOR_ADDRESS
 from tests.support.acceptance import User, add_load_balancer, inventory, user_credentials
 from tests.support.e2e.names import lab_name
-from tests.support.terraform.cluster import TofuLab
+from tests.support.e2e.new_vpc_lab import NewVpcLab
 from tools.acceptance.report import WRITES
 
 STAGES = 10
@@ -27,21 +27,15 @@ BANNER = {
 }
 
 
-class AcceptanceLab(TofuLab):
-    """The newest VPC carries the packets. `more_files` has files for a node's disk, by its name's end."""
+class AcceptanceLab(NewVpcLab):
+    """`more_files` has files for a node's disk, by its name's end."""
 
     def __init__(self, settings):
         super().__init__(settings)
         self.more_files = {}
 
-    def routed_vpc(self, snapshot):
-        return [*snapshot.vpcs][-1]
-
     def files_for(self, instance):
         return {**super().files_for(instance), **BANNER, **self.more_files.get(instance.tags.get("Name", "")[-2:], {})}
-
-    def _make_client(self):
-        """Add none, because the command launches its own."""
 
     def _boot(self, instance):
         """Boot no host for the questions, which use only the API."""

@@ -25,7 +25,7 @@ DOCS = Path(__file__).parents[4] / "docs"
 NOW = 1797730000.0
 
 
-def assert_shown(text: str, page: str = "cli.md") -> None:
+def assert_shown(text: str, page: str = "reference/commands.md") -> None:
     assert f"\n{text}```" in (DOCS / page).read_text(), f"{page} should show:\n{text}"
 
 
@@ -43,6 +43,7 @@ def node(monkeypatch):
         "nat-b": {"address": "10.0.1.11", "zone": "eu-west-1a", "instance_id": "i-0f9e8d7c6b5a40312"},
     }
     state.at = NOW
+    state.connections_max = 262144
     monkeypatch.setattr(snapshot, "take", lambda *_arguments, **_options: [state])
     monkeypatch.setattr(snapshot, "settings_here", lambda: [(state.service, state.settings)])
     monkeypatch.setattr(status.os, "geteuid", lambda: 0)
@@ -66,7 +67,7 @@ def test_status_with_problems(node, capsys):
 
 def test_status_as_json(node, capsys):
     status.main(["status", "--json"])
-    shown = json_example("cli.md")
+    shown = json_example("reference/commands.md")
     assert {**json.loads(capsys.readouterr().out), "version": shown["version"]} == shown
 
 
@@ -123,7 +124,7 @@ def test_the_notification():
     given = {"kind": "resource", "node": "nat-b", "task": "start", "rsc": "eip-nat-a", "rc": "0"}
     event = alert.read_alert({f"CRM_alert_{name}": value for name, value in given.items()})
     fields = {"event": event.name, "host": event.host, "service": event.service, "text": event.text}
-    assert fields.items() <= json_example("monitoring.md").items()
+    assert fields.items() <= json_example("reference/metrics.md").items()
 
 
 def test_the_metrics(node, capsys):

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""docs/cli.md describes every command, and every key of `evernat status --json`."""
+"""docs/reference/commands.md describes every command, and every key of `evernat status --json`."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from evernat.state import patching
 from evernat.state.alarms import Published
 from tests.support.node.recorded import seen, seen_in_zones
 
-PAGE = Path(__file__).parents[4] / "docs" / "cli.md"
+PAGE = Path(__file__).parents[4] / "docs/reference/commands.md"
 
 
 def test_each_command_is_described() -> None:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""No fix in `evernat status` or docs/troubleshooting.md breaks connections or NAT, in any state."""
+"""No fix in `evernat status` or the manual breaks connections or NAT, in any state."""
 
 from __future__ import annotations
 
@@ -23,7 +23,8 @@ from evernat.state import alarms, managed, patching, subnets, terraform
 from evernat.watcher.decision import ELSEWHERE, PARTITIONED
 from tests.support.node.recorded import seen, seen_in_zones
 
-RUNBOOK = Path(__file__).parents[4] / "docs" / "troubleshooting.md"
+DOCS = Path(__file__).parents[4] / "docs"
+RUNBOOK = DOCS / "reference/problems.md"
 PROGRAMS = (
     r"systemctl|crm_\w+|cibadmin|corosync-\w+|conntrackd?|evernat(?:-router)?|ansible-playbook|journalctl"
     r"|stonith_admin|aws|nft|terraform"
@@ -241,7 +242,7 @@ def test_the_table_knows_what_harms(command: str) -> None:
 
 
 def test_the_runbook_warns_beside_each_risky_command() -> None:
-    text = RUNBOOK.read_text()
+    text = RUNBOOK.read_text() + (DOCS / "troubleshooting.md").read_text()
     steps = re.split(r"^(?=#|\d+\. )", text, flags=re.M)
     commands = [(step, line) for step in steps for line in re.findall(r"^ *\$ (?:sudo )?(.+)$", step, re.M)]
     assert len(commands) > 20
@@ -254,7 +255,7 @@ def test_the_runbook_warns_beside_each_risky_command() -> None:
 
 def test_the_page_leads_from_an_outage_to_each_reason() -> None:
     section = RUNBOOK.read_text().partition("### `unserved`")[2].partition("###")[0]
-    assert {*re.findall(r"\]\(#([\w-]+)\)", section)} == {
+    assert {*re.findall(r"#([\w-]+)\)", section)} == {
         *outage.CLUSTER_CAUSES,
         *outage.NODE_CAUSES,
         "bypass-the-cluster",

@@ -1,0 +1,72 @@
+#!/usr/bin/env bash
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Send a cluster's clients through one NAT gateway, without Ansible. See "Bypass the cluster" in docs/troubleshooting.md.
+# Set the two variables below. Then run this file, or paste it into bash, for example in CloudShell. It needs only the AWS CLI.
+# shellcheck disable=SC2086 # lists of IDs are split into arguments
+CLUSTER=nat SUBNET=subnet-0123456789abcdef0 # a public subnet in a working AZ
+(
+  set -euo pipefail
+  fail() { echo "$*" >&2; exit 1; }
+  ec2() { AWS_PAGER='' aws ec2 "$@" --output text; }
+  enis() { ec2 describe-network-interfaces --filters "Name=vpc-id,Values=$VPC" --query "NetworkInterfaces[?TagSet[?Key=='evernat:pair' && Value=='$CLUSTER']].$1"; }
+  tables() { ec2 describe-route-tables --filters "Name=vpc-id,Values=$VPC" --query "RouteTables$1"; }
+  routes() { # the table, destination, target and state of each route to $TARGETS, default routes first
+    tables "[].[RouteTableId, Routes[?contains('$TARGETS', NatGatewayId || NetworkInterfaceId || 'none')].[
+      DestinationCidrBlock || DestinationIpv6CidrBlock || DestinationPrefixListId, NatGatewayId || NetworkInterfaceId, State]]" |
+      awk 'NF == 1 {table = $1} NF > 1 {print table, $1, $2, $3}' | sort -k 2,2
+  }
+
+  # Check the cluster and the subnet.
+  ACCOUNT=$(aws sts get-caller-identity --query Account --output text)
+  REGION=$(ec2 describe-availability-zones --query 'AvailabilityZones[0].RegionName')
+  VPC=$(ec2 describe-subnets --subnet-ids "${SUBNET:?}" --query 'Subnets[].VpcId')
+  echo "Account $ACCOUNT, Region $REGION, VPC $VPC"
+  OWNERS=$(enis "[TagSet[?Key=='evernat:owner'].Value | [0]]" | sort -u | wc -l)
+  [ "$OWNERS" -eq 1 ] || fail "$VPC has $OWNERS clusters named $CLUSTER. Check CLUSTER and SUBNET. To choose among several, use the playbook."
+  TABLE=$(tables "[?Associations[?SubnetId=='$SUBNET']].RouteTableId")
+  [ -n "$TABLE" ] || TABLE=$(tables '[?Associations[?Main]].RouteTableId')
+  UPLINK=$(tables "[?RouteTableId=='$TABLE'].Routes[] | [?DestinationCidrBlock=='0.0.0.0/0' && State=='active'].GatewayId")
+  [[ $UPLINK == igw-* ]] || fail "$SUBNET is not public. Choose a subnet whose default route leads to an internet gateway."
+  OWN="Name=tag:evernat:gateway-for,Values=$CLUSTER in $VPC"
+  ENIS=$(enis NetworkInterfaceId)
+  TARGETS="$ENIS $(ec2 describe-nat-gateways --filter "$OWN" --query 'NatGateways[].NatGatewayId')"
+  ROUTES=$(routes)
+  [ -n "$ROUTES" ] || fail "No route leads to $CLUSTER or to a gateway of its bypass. Check the clients' route tables."
+
+  # Find or create the gateway.
+  GATEWAY=$(ec2 describe-nat-gateways --filter "$OWN" "Name=subnet-id,Values=$SUBNET" Name=state,Values=pending,available --query 'NatGateways[:1].NatGatewayId')
+  if [ -z "$GATEWAY" ]; then
+    TAGS="Tags=[{Key=evernat:gateway-for,Value=$CLUSTER in $VPC}]"
+    EIP=$(ec2 describe-addresses --filters "$OWN" --query 'Addresses[?!AssociationId] | [:1].AllocationId')
+    [ -n "$EIP" ] || EIP=$(ec2 allocate-address --domain vpc --tag-specifications "ResourceType=elastic-ip,$TAGS" --query AllocationId)
+    GATEWAY=$(ec2 create-nat-gateway --subnet-id "$SUBNET" --allocation-id "$EIP" --tag-specifications "ResourceType=natgateway,$TAGS" --query NatGateway.NatGatewayId)
+    TARGETS="$TARGETS $GATEWAY"
+  fi
+
+  # Tag the cluster, so that it does not take the routes back, and move them.
+  WANTED=$(awk -v gateway="$GATEWAY" '{print $1, $2, gateway, "active"}' <<<"$ROUTES")
+  ID=$(enis "TagSet[] | [?Key=='evernat:bypass'] | [:1].Value")
+  if [ -z "$ID" ] || [ "$ROUTES" != "$WANTED" ]; then
+    ID=$(date -u +%Y%m%dT%H%M%SZ)
+    EGRESS_IPS=$(enis 'PrivateIpAddresses[].Association.AllocationId')
+    ec2 create-tags --resources $ENIS $EGRESS_IPS --tags "Key=evernat:bypass,Value=$ID"
+  fi
+  echo "Waiting for $GATEWAY. A new gateway takes a few minutes."
+  ec2 wait nat-gateway-available --nat-gateway-ids "$GATEWAY"
+  while read -r table destination target _; do
+    case $destination in pl-*) kind=prefix-list-id ;; *:*) kind=ipv6-cidr-block ;; *) kind=cidr-block ;; esac
+    [ "$target" = "$GATEWAY" ] || ec2 replace-route --route-table-id "$table" "--destination-$kind" "$destination" --nat-gateway-id "$GATEWAY"
+  done <<<"$ROUTES"
+
+  # Read the routes back. AWS can take a few seconds to show a change.
+  for delay in 0 2 5 10; do
+    sleep "$delay"
+    ROUTES=$(routes)
+    [ "$ROUTES" != "$WANTED" ] || break
+  done
+  echo "$ROUTES"
+  [ "$ROUTES" = "$WANTED" ] || fail "Not all routes lead to $GATEWAY. Stop whatever changes them back, and repeat these commands."
+  ADDRESS=$(ec2 describe-nat-gateways --nat-gateway-ids "$GATEWAY" --query 'NatGateways[].NatGatewayAddresses[].PublicIp')
+  echo "Bypass $ID uses $GATEWAY, with the address $ADDRESS"
+)
