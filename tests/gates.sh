@@ -142,7 +142,6 @@ gate_lint() {
 }
 
 gate_docs() {
-  check docsite docs/docsite/build lab/out/docsite
   make_tree
   check antsibull-changelog "$VENV/bin/antsibull-changelog" lint
   check antsibull-docs "$VENV/bin/antsibull-docs" lint-collection-docs --plugin-docs --validate-collection-refs=all .

@@ -6,7 +6,7 @@
 # suite with its options.
 
 # These need no root. tests/run runs them in the background, beside the others.
-WITHOUT_ROOT=(lint docs sanity units cores seeds mutants unit packaging snapshots simulation debian emulator/{ansible,plugins,terraform}
+WITHOUT_ROOT=(lint docs docsite sanity units cores seeds mutants unit packaging snapshots simulation debian emulator/{ansible,plugins,terraform}
   harness/{faults,mutants,runner})
 WITH_ROOT=(netns e2e/{cluster,monitoring,ansible,terraform,releases,control_node} faults kernel harness/lab molecule bench)
 
@@ -16,7 +16,7 @@ QUICK=(lint "unit -m ci" packaging snapshots)
 ENI_FAULTS="faults --topology eni --subset quick"
 DEFAULT=("${QUICK[@]}" "faults --subset quick" "$ENI_FAULTS")
 # The longest ones start first.
-CI=("emulator/terraform -m ci" "emulator/ansible -m ci" "${QUICK[@]}" simulation sanity docs "units --subset ci" "emulator/plugins -m ci" debian
+CI=("emulator/terraform -m ci" "emulator/ansible -m ci" "${QUICK[@]}" simulation sanity docs docsite "units --subset ci" "emulator/plugins -m ci" debian
   harness/{faults,mutants,runner} "faults --subset quick,ci" "$ENI_FAULTS" "netns -m ci" "e2e/cluster -m ci --topology elastic_ip")
 
 # Each minor version runs other variants of the floating ENI's faults, and other seeds.
@@ -42,7 +42,7 @@ expand() {
     default) entries=("${DEFAULT[@]}") ;;
     ci) entries=("${CI[@]}") ;;
     full | resume) entries=("${RELEASE[@]}") ;;
-    no-root) entries=(lint docs sanity units unit packaging snapshots simulation debian emulator/{ansible,plugins,terraform} harness/{mutants,runner}
+    no-root) entries=(lint docs docsite sanity units unit packaging snapshots simulation debian emulator/{ansible,plugins,terraform} harness/{mutants,runner}
       harness/{faults,lab}" -m 'not root'") ;;
     e2e) entries=(e2e/{cluster,monitoring,ansible,terraform,releases,control_node}) ;;
     emulator) entries=(emulator/{ansible,plugins,terraform}) ;;
@@ -108,6 +108,7 @@ start_suite() {
     # Playbooks and applies mostly wait, so they get more workers than there are cores.
     emulator/ansible) run_pytest -n 4 "${by_file[@]}" "tests/$suite" "$@" ;;
     emulator/terraform) need_opentofu && run_pytest -n 3 "${by_file[@]}" "tests/$suite" "$@" ;;
+    docsite) need_packages chromium chromium-driver && run_pytest "tests/$suite" "$@" ;;
     debian) need_gpg && run_pytest "tests/$suite" "$@" ;;
     # Two clusters or VMs at a time.
     e2e/cluster) run_shared_cluster -n 2 "${by_file[@]}" "tests/$suite" "$@" ;;

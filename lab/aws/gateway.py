@@ -266,8 +266,11 @@ class Gateway:
             if not reading:
                 self._memory.remember()
             reply: Reply = self._world.call(act)
-            if not reading and reply.outcome == "ok" and not tags_addresses(request.action, request.parameters):
-                self._world.changed()
+            if not reading and reply.outcome == "ok":
+                if tags_addresses(request.action, request.parameters):
+                    self._world.changed_at = time.monotonic()
+                else:
+                    self._world.changed()
             return reply
         return self._memory.read(key, lambda: self._world.call(act))
 

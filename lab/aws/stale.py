@@ -32,12 +32,20 @@ def tags_addresses(action: str, parameters: Mapping[str, str]) -> bool:
 
 @dataclass
 class Question:
-    """history: moments, and the answer at each. changes: how many the world had had when `remember` last asked."""
+    """history: each answer, after the moment since which it has held.
+
+    changes: how many the world had had when `remember` last asked.
+    """
 
     action: str
     ask: Callable[[], Any]
     history: list[tuple[float, Any]] = field(default_factory=list)
     changes: int | None = None
+
+    def note(self, answer: Any, changed_at: float) -> None:
+        """Record an answer. If the world has changed since the previous one, this one has held since that change."""
+        has_changed = bool(self.history) and changed_at > self.history[-1][0]
+        self.history.append((changed_at if has_changed else time.monotonic(), answer))
 
     def may_have_news(self, changes: int) -> bool:
         return not self.history or self.changes != changes or self.action in SHOW_ADDRESSES_TAGS
@@ -63,21 +71,23 @@ class Memory:
 
     def read(self, key: Key, ask: Callable[[], Any]) -> Any:
         """The answer of `stale_reads` seconds ago, as far as it is known."""
+        changed_at = self._world.changed_at
         answer = ask()
         now = time.monotonic()
         moment = now - self._world.settings.stale_reads
         with self._guard:
-            history = self._questions.setdefault(key, Question(dict(key[1]).get("Action", ""), ask)).history
+            question = self._questions.setdefault(key, Question(dict(key[1]).get("Action", ""), ask))
+            history = question.history
             self._questions.move_to_end(key)
             while len(self._questions) > MOST_QUESTIONS:
                 self._questions.popitem(last=False)
             if self._world.settings.stale_reads <= 0:
                 history.clear()
                 return answer
+            question.note(answer, changed_at)
             known = [old for told, old in history if told <= moment]
-            first = history[0][1] if history else answer
-            history.append((now, answer))
-            del history[: sum(1 for told, _ in history if told < now - KEPT)]
+            first = history[0][1]
+            del history[: sum(1 for told, _ in history[1:] if told < now - KEPT)]
         return known[-1] if known else first
 
     def remember(self) -> None:
@@ -86,6 +96,7 @@ class Memory:
         To ask them all takes a third of a second, and the write waits for that. So those without news are left out.
         """
         changes = self._world.changes
+        changed_at = self._world.changed_at
         with self._guard:
             if self._world.settings.stale_reads <= 0:
                 for question in self._questions.values():
@@ -95,5 +106,5 @@ class Memory:
         for question in questions:
             answer = question.ask()
             with self._guard:
-                question.history.append((time.monotonic(), answer))
+                question.note(answer, changed_at)
                 question.changes = changes

@@ -33,6 +33,7 @@ class World:
         self.closing = threading.Event()
         self.is_dry_run = False  # of the call that has the lock
         self.changes = 0  # how often `changed` was called
+        self.changed_at = 0.0  # when it was last called, or an Elastic IP was tagged
         self.on_change: Callable[[], None] = lambda: None
         self._later = threading.local()
         self._threads: set[threading.Thread] = set()
@@ -106,6 +107,7 @@ class World:
     def changed(self) -> None:
         """Something of the network may look different from now on."""
         self.changes += 1
+        self.changed_at = time.monotonic()
         self.on_change()
 
     def hook(self, function: Callable[..., Any], *arguments: Any) -> Any:

@@ -215,6 +215,16 @@ def test_stale_reads(aws: Account) -> None:
     assert aws.status(eni) == ("in-use", "attached")
 
 
+def test_a_read_long_after_a_write_is_not_stale(aws: Account, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Terraform's provider waits ten seconds before it reads a stack that it has deleted."""
+    eni, (instance,) = aws.new_interface(), aws.launch()
+    monkeypatch.setattr(aws.aws.settings, "stale_reads", 0.5)
+    assert aws.status(eni) == ("available", None)
+    aws.attach(eni, instance)
+    time.sleep(2)
+    assert aws.status(eni) == ("in-use", "attached")
+
+
 def test_a_nodes_earlier_request_gets_stale_responses_at_once() -> None:
     """stale_reads, set when a fault begins: the first read after a write tells the old state, too."""
     settings = AwsSettings()
