@@ -561,6 +561,8 @@ releases:
       - The manual has tutorials, a generated reference, and pages on upgrading and
         on the supported systems. ``docs/docsite/build`` builds it as a site with
         search.
+      - The playbook ``site`` no longer fails if EC2 takes some seconds to show a
+        route that it has just set.
       - The playbooks ``site``, ``bypass``, ``finish_bypass``, ``to_nat_gateways``
         and ``teardown`` print the cluster's account, Region and VPC. They refuse
         an ambiguous name, and settings that describe another place.
@@ -589,6 +591,7 @@ releases:
     - failover.yml
     - first-hour.yml
     - help.yml
+    - lag.yml
     - patching.yml
     - safe-commands.yml
     release_date: '2027-01-02'

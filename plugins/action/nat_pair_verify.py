@@ -9,6 +9,8 @@ In the code, a "pair" is a NAT cluster, and its "troubles" are the problems that
 
 from __future__ import annotations
 
+import time
+from collections.abc import Mapping
 from typing import Any
 
 from ansible.plugins.action import ActionBase
@@ -21,15 +23,27 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import Aws
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import nat64
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import variables as variable_checks
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import replacement
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.cutover import VISIBLE_SECONDS
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.access import SshAccess
 
+RETRY_SECONDS = 2.0
 ARGUMENT_SPEC = {
     # Route tables to skip because another account, the owner of a shared VPC, has yet to make the requested change.
     "asked_route_table_ids": {"type": "list", "elements": "str", "default": []},
+    # Whether this run has just changed routes. EC2 may show the old ones, even after a read that had the new ones.
+    "follows_change": {"type": "bool", "default": False},
     "must_be_sound": {"type": "bool", "default": True},  # whether a problem fails the task
     "replacement": {"type": "bool", "default": True},  # whether to check automatic replacement too
 }
+
+
+def evaluate(pair: Pair) -> tuple[list[str], list[str]]:
+    """Return the cluster's problems, and the warnings."""
+    troubles, warnings = pair.troubles()
+    nat64_troubles, nat64_warnings = nat64.verify(pair)
+    return [*troubles, *nat64_troubles], [*warnings, *nat64_warnings]
 
 
 class ActionModule(RoleSettings, AwsAction):
@@ -43,16 +57,13 @@ class ActionModule(RoleSettings, AwsAction):
         if problems:
             return {**result, **failure(problems)}
         try:
-            resources = self.request(settings["region"], lambda apis: describe_pair(settings["name"], apis))
+            pair = self._read_cluster(settings, options)
         except Refused as refused:
             return {**result, **failure([str(refused)])}
         except NoPair as not_found:
             outcome = failure([f"{not_found}."]) if options["must_be_sound"] else {"changed": False}
             return {**result, **outcome, "troubles": [str(not_found)], "hosts": []}
-        pair = build_pair(settings, resources, options["asked_route_table_ids"])
-        troubles, warnings = pair.troubles()
-        nat64_troubles, nat64_warnings = nat64.verify(pair)
-        troubles, warnings = [*troubles, *nat64_troubles], [*warnings, *nat64_warnings]
+        troubles, warnings = evaluate(pair)
         if options["replacement"] and options["must_be_sound"]:
             result["warnings"] += self.request(settings["region"], lambda apis: replacement.verify(settings, {}, apis))
         if troubles and options["must_be_sound"]:
@@ -64,3 +75,14 @@ class ActionModule(RoleSettings, AwsAction):
             "troubles": troubles,
             "hosts": SshAccess(self._task, self._templar, variables, settings).entries(pair.hosts()),
         }
+
+    def _read_cluster(self, settings: Mapping[str, Any], options: Mapping[str, Any]) -> Pair:
+        """Read the cluster from AWS. After a change, repeat that for a while if it has problems."""
+        deadline = time.monotonic() + (VISIBLE_SECONDS if options["follows_change"] else 0)
+        while True:
+            resources = self.request(settings["region"], lambda apis: describe_pair(settings["name"], apis))
+            pair = build_pair(settings, resources, options["asked_route_table_ids"])
+            troubles, _warnings = evaluate(pair)
+            if not troubles or time.monotonic() >= deadline:
+                return pair
+            time.sleep(RETRY_SECONDS)

@@ -7,6 +7,7 @@
     # Skip the route tables whose change is pending. In a shared VPC, the owning account has been asked to point them to the cluster.
     # __provision_routed is the result of routes.yml, and is undefined if that file has not run.
     asked_route_table_ids: "{{ (__provision_routed | default({})).asked_route_table_ids | default([]) }}"
+    follows_change: "{{ (__provision_routed | default({})).changed | default(false) }}"
     replacement: "{{ __verify_replacement | default(true) }}"
   # The result describes the cluster and its instances, for inventory.yml.
   register: __provision_result

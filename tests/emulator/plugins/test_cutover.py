@@ -185,3 +185,17 @@ def test_teardown_releases_no_egress_ip_while_an_entry_matches_nothing(account: 
     assert account.holder(address) == "free"
     assert "  says nat: 1/" in account.text()
     assert account.run("nat_pair_removal", name="nat")["searched"] == "eu-west-1 of account 123456789012"
+
+
+def test_the_verification_of_a_new_cluster_waits_until_ec2_shows_its_routes(account, aws, monkeypatch):
+    account.set(failover="floating_eni")
+    created = account.site()
+    instance = created["hosts"][0]["variables"]["evernat_instance_id"]
+    interface = created["hosts"][0]["variables"]["cluster_eni_id"]
+    account.ec2.attach_network_interface(NetworkInterfaceId=interface, InstanceId=instance, DeviceIndex=1)
+    monkeypatch.setattr(aws.settings, "stale_reads", 2.0)
+    assert "0.0.0.0/0" in account.run("nat_pair_verify")["msg"]  # the emulator delays only requests that it has seen
+
+    account.run("nat_pair", routes="only")
+
+    assert account.run("nat_pair_verify", follows_change=True)["troubles"] == []
