@@ -63,6 +63,7 @@ html_theme = "furo"
 html_title = f"{project} {release}"
 html_static_path = ["static"]
 html_css_files = ["manual.css"]
+html_search_scorer = str(HERE / "scorer.js")
 html_copy_source = False
 antsibull_ext_color_scheme = "default-autodark"
 
@@ -92,7 +93,7 @@ def setup(app: Any) -> None:
 
 
 def _write_ansible_inventory() -> None:
-    head = "# Sphinx inventory version 2\n# Project: ansible\n# Version: devel\n# The rest is compressed with zlib.\n"
+    head = "# Sphinx inventory version 2\n# Project: ansible\n# Version: devel\n# Compressed with zlib.\n"
     lines = "".join(f"{label} std:label -1 {page}# {label}\n" for label, page in ANSIBLE_PAGES.items())
     (HERE / "ansible.inv").write_bytes(head.encode() + zlib.compress(lines.encode()))
 
@@ -104,5 +105,10 @@ def _adapt(_app: Any, page: str, source: list[str]) -> None:
             source[0] += f"\n```{{toctree}}\n:hidden:\n:glob:\n:caption: {caption}\n{entries}\n```\n"
     elif page == "CHANGELOG":
         source[0] = re.sub(r'<a id="([\w-]+)"></a>', r"(\1)=", source[0])
+    elif page.startswith("collection/"):
+        source[0] = re.sub(
+            r"^\.\. contents::\n(?: +:.*\n)*", "", source[0], flags=re.MULTILINE
+        )  # the theme has its own
+        source[0] = source[0].replace("collection install evernat.aws`", "collection install .` in a clone")
     elif page in REDIRECTS:
         source[0] = f"---\norphan: true\nnosearch: true\n---\n{source[0]}"

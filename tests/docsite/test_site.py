@@ -49,7 +49,6 @@ def phone():
     driver = shutil.which("chromedriver")
     assert driver, "This needs the packages chromium and chromium-driver. Run: sudo ./tests/run docsite"
     options = webdriver.ChromeOptions()
-    options.ignore_local_proxy_environment_variables()
     for option in OPTIONS:
         options.add_argument(option)
     SCREENSHOTS.mkdir(parents=True, exist_ok=True)
@@ -61,17 +60,17 @@ def phone():
 @pytest.mark.parametrize(
     ("word", "answer"),
     [
-        ("bypass", "docs/troubleshooting.html#bypass-the-cluster"),
-        ("conntrack", "docs/configuration.html#conntrack-table-size"),
-        ("rollback", "docs/upgrading.html#rollback"),
+        ("bypass", "docs/troubleshooting.html"),
+        ("conntrack", "docs/configuration.html"),
+        ("rollback", "docs/upgrading.html"),
     ],
 )
-def test_the_answer_is_among_the_first_three_results(phone, address, word, answer):
+def test_the_answer_is_the_first_result(phone, address, word, answer):
     phone.get(f"{address}/search.html?q={word}")
     WebDriverWait(phone, 120).until(lambda _: "Search finished" in phone.find_element(By.ID, "search-results").text)
     phone.save_screenshot(SCREENSHOTS / f"search-{word}.png")
     results = [each.get_attribute("href") for each in phone.find_elements(By.CSS_SELECTOR, "ul.search > li > a")]
-    assert f"{address}/{answer}" in results[:3]
+    assert results[0].partition("#")[0] == f"{address}/{answer}"
 
 
 def test_each_page_fits_a_phone(phone, address, site):
@@ -80,6 +79,7 @@ def test_each_page_fits_a_phone(phone, address, site):
         path = page.relative_to(site).as_posix()
         phone.get(f"{address}/{path}")
         widths[path] = phone.execute_script("return document.documentElement.scrollWidth")
+        assert not phone.find_elements(By.CSS_SELECTOR, "nav.contents"), f"the theme shows an error in {path}"
         if not path.startswith("collection/") or "nat_pair_info" in path:
             phone.save_screenshot(SCREENSHOTS / f"{path.replace('/', '-')}.png")
     assert {"index.html", "docs/reference/settings.html", "collection/provision_role.html"} <= widths.keys()
