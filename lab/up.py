@@ -62,7 +62,10 @@ def stay(settings: LabSettings, profile: Profile) -> None:
         signal.signal(number, lambda *_unused: ended.set())
     with Lab(settings) as lab:
         lab.aws.settings.adopt(profile)
-        Pair(lab).install()
+        pair = Pair(lab)
+        pair.install()
+        if settings.zones == 1:
+            pair.set_variables({"provision_failover": "elastic_ip"})  # as in the example
         operator = write_commands(lab)
         client = lab.fabric.namespace(lab.account.zones[0].client)
         print(f"The account is there. As its operator, for example:\n"
@@ -110,7 +113,7 @@ def detach(name: str, arguments: list[str]) -> None:
         return (RUN / name / "operator").exists() and "Ctrl-C" in log.read_text()
 
     wait_until(f"the lab {name} is there", is_there, UP_LIMIT, lambda: log.read_text()[-500:], interval=0.2)
-    print(f"The lab {name} is running. Its files are in {RUN / name}.")
+    print(f"The lab is running. Its files are in {RUN / name}.")
 
 
 def down(name: str) -> None:
