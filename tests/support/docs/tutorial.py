@@ -21,7 +21,7 @@ REPEAT_SECONDS = 10.0
 FILE = r"<!-- file: (?P<name>\S+) -->\n```\w+\n(?P<content>.*?)^```$"
 STEP = re.compile(rf"{FILE}|^```console (?P<place>tutorial[\w-]*)\n(?P<lines>.*?)^```$", re.M | re.S)
 # What differs between runs: IDs, addresses, times and durations. Counts of connections or packets must not.
-VARYING = re.compile(r"\bi-[0-9a-f]{17}|\d+(?:\.\d+){3}|\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d|[\d.]+ ?m?s\b")
+VARYING = re.compile(r"\bi-[0-9a-f]{17}|\d{26}|\d+(?:\.\d+){3}|\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d|[\d.]+ ?m?s\b")
 # Each command runs in a new shell, which takes over the variables of the previous one.
 SESSION = """\
 [ ! -e {state} ] || . {state}
