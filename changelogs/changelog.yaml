@@ -563,6 +563,8 @@ releases:
         search.
       - The playbook ``site`` no longer fails if EC2 takes some seconds to show a
         route that it has just set.
+      - The playbook ``trial`` no longer reports surviving connections as dead after
+        a downtime of more than 13 s.
       - The playbooks ``site``, ``bypass``, ``finish_bypass``, ``to_nat_gateways``
         and ``teardown`` print the cluster's account, Region and VPC. They refuse
         an ambiguous name, and settings that describe another place.
@@ -594,4 +596,5 @@ releases:
     - lag.yml
     - patching.yml
     - safe-commands.yml
+    - trial.yml
     release_date: '2027-01-02'

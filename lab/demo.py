@@ -29,9 +29,9 @@ from lab.operator import PlaybookFailed, PlaybookRun
 from lab.pair import Pair
 from lab.report import table
 from lab.vpc.traffic import Traffic, TrafficError
+from plugins.module_utils._traffic.protocol import recovery_timeout
 from plugins.module_utils._traffic.record import Flow, Record
 from plugins.module_utils._traffic.timeline import Lane, Phase, Timeline, timeline_svg
-from plugins.module_utils._traffic.waiting import recovery_timeout
 
 TAKEOVER_LIMIT = 120.0  # seconds until the demo gives up
 LOG_LIMIT = 30.0  # seconds for the start action to log its result

@@ -16,7 +16,7 @@ from lab.cluster import wait_for
 from lab.hosts.errors import HostError
 from lab.pair import Pair
 from lab.vpc.traffic import Traffic, TrafficError, TrafficSettings
-from plugins.module_utils._traffic.waiting import recovery_timeout
+from plugins.module_utils._traffic.protocol import recovery_timeout
 
 SETTLED_LIMIT = 120.0  # seconds; a host may have to boot
 MOVE_LIMIT = 60.0

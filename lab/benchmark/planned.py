@@ -20,7 +20,7 @@ from lab.operator import PlaybookFailed
 from lab.pair import Pair
 from lab.report import table
 from lab.vpc.traffic import Traffic, TrafficError, TrafficSettings
-from plugins.module_utils._traffic.waiting import recovery_timeout
+from plugins.module_utils._traffic.protocol import recovery_timeout
 
 START_SECONDS = 60.0
 PLAYBOOK_SECONDS = 1800.0  # the client ends by itself then

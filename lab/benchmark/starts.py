@@ -26,7 +26,7 @@ from lab.pair import Pair
 from lab.report import table
 from lab.takeover import REQUESTED, RESULT, fields_of, started_with
 from lab.vpc.traffic import Traffic, TrafficError
-from plugins.module_utils._traffic.waiting import recovery_timeout
+from plugins.module_utils._traffic.protocol import recovery_timeout
 
 TIMES = (1, 3)
 WHOLE = "none"  # the step of a start that goes well: what the others are compared with

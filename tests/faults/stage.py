@@ -23,8 +23,8 @@ from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import SOUND_FOR, Pair
 from lab.profiles import Profile
 from lab.vpc.traffic import Traffic, TrafficError, TrafficSettings
+from plugins.module_utils._traffic.protocol import RESUME_MARGIN_SECONDS, recovery_timeout
 from plugins.module_utils._traffic.record import Record
-from plugins.module_utils._traffic.waiting import RESUME_MARGIN_SECONDS, recovery_timeout
 from tests.faults.case import ENI, Case, Step
 from tests.faults.conditions import CONDITIONS, Wait
 from tests.faults.history import Event, History, closed, write

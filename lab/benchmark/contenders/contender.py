@@ -17,8 +17,8 @@ from lab.hosts.host import Host
 from lab.hosts.wait import wait_until
 from lab.lab import Lab, LabError
 from lab.vpc.traffic import Traffic, TrafficError
+from plugins.module_utils._traffic.protocol import recovery_timeout
 from plugins.module_utils._traffic.record import Record
-from plugins.module_utils._traffic.waiting import recovery_timeout
 
 START_LIMIT = 30.0  # seconds for traffic to flow
 TAKEOVER_LIMIT = 240.0  # seconds until a contender counts as one that does not come back

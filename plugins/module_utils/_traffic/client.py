@@ -30,6 +30,7 @@ from .protocol import (
     ECHO_PORT,
     HTTP_PORT,
     content,
+    recovery_timeout,
     wait_for_end_of_input,
 )
 
@@ -66,6 +67,7 @@ class Probes(asyncio.DatagramProtocol):
         self._log = log
         self._pending: dict[int, float] = {}
         self._number = 0
+        self._answered_at = self._restored_at = time.monotonic()
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.DatagramTransport, transport)
@@ -77,6 +79,9 @@ class Probes(asyncio.DatagramProtocol):
 
     def datagram_received(self, data: bytes, _peer: tuple[str, int]) -> None:
         now = time.monotonic()
+        if now - self._answered_at >= FLOW_GAP_SECONDS:
+            self._restored_at = now
+        self._answered_at = now
         (number,) = struct.unpack("!Q", data[:8])
         sent = self._pending.pop(number, None)
         if sent is not None:  # else it was already logged as lost
@@ -92,6 +97,11 @@ class Probes(asyncio.DatagramProtocol):
                 break
             del self._pending[number]
             self._log.add("lost", n=number, sent=sent)
+
+    def could_have_resumed(self, silent_since: float) -> bool:
+        """Return whether the path has worked for long enough that a TCP flow has retransmitted since an outage."""
+        outage = max(0.0, self._restored_at - silent_since)
+        return self._answered_at - self._restored_at >= recovery_timeout(outage)
 
     @property
     def pending(self) -> int:
@@ -148,9 +158,10 @@ class Flow(asyncio.Protocol):
             self._open = False
             self._transport.abort()
 
-    def is_over(self, silence: float) -> bool:
-        """Return whether the flow is closed or idle for `silence` seconds."""
-        return not self._open or time.monotonic() - self._last > silence
+    def is_over(self, silence: float, probes: Probes) -> bool:
+        """Return whether the flow is closed, or idle for `silence` seconds although it could have resumed."""
+        is_idle = time.monotonic() - self._last > silence
+        return not self._open or (is_idle and probes.could_have_resumed(self._last))
 
     def renew(self) -> None:
         """Close the flow and start again under a new name."""
@@ -269,7 +280,7 @@ class Client:
         await _connect(flow, server, port)
         silence = self._options.renew
         while silence:
-            while not flow.is_over(silence):
+            while not flow.is_over(silence, self._probes):
                 await asyncio.sleep(LOG_SECONDS)
             flow.renew()
             await _connect(flow, server, port)

@@ -11,6 +11,15 @@ import struct
 ECHO_PORT, DOWNLOAD_PORT, BULK_PORT, HTTP_PORT = 7, 19, 20, 80
 CLOSED_PORT = 9  # no server listens here, so the host returns an ICMP error
 BLOCK_BYTES = 1024  # a download block is filled with its own index
+RESUME_MARGIN_SECONDS = 5.0  # extra time for connections to resume on a busy machine
+
+
+def recovery_timeout(outage: float) -> float:
+    """Return the seconds within which a surviving connection resumes after an outage of `outage` seconds.
+
+    TCP doubles its retransmission timeout, so the next attempt follows the outage by at most the outage's length.
+    """
+    return outage + RESUME_MARGIN_SECONDS
 
 
 def content(offset: int, length: int) -> bytes:

@@ -11,20 +11,12 @@ PRIVATE to the collection.
 
 from __future__ import annotations
 
+from .protocol import RESUME_MARGIN_SECONDS, recovery_timeout
 from .record import Flow, Record
 
 # The minimum age of a flow before a fault. A UDP flow is replicated to the standby only once conntrack treats it as a
 # stream, which takes 2 s.
 ESTABLISHED_SECONDS = 3.0
-RESUME_MARGIN_SECONDS = 5.0  # extra time for connections to resume on a busy machine
-
-
-def recovery_timeout(outage: float) -> float:
-    """Return the seconds within which a surviving connection resumes after an outage of `outage` seconds.
-
-    TCP doubles its retransmission timeout, so the next attempt follows the outage by at most the outage's length.
-    """
-    return outage + RESUME_MARGIN_SECONDS
 
 
 def is_established(record: Record, now: float) -> bool:

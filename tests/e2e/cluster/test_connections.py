@@ -10,7 +10,7 @@ import pytest
 
 from lab.takeover import started_with
 from lab.vpc.traffic import TrafficError
-from plugins.module_utils._traffic.waiting import recovery_timeout
+from plugins.module_utils._traffic.protocol import recovery_timeout
 from tests.support.e2e.connections import ALL, LIMIT, wait_until_recovered, wait_until_replicated
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.topologies import BOTH

@@ -28,9 +28,9 @@ from lab.vpc.fabric import Fabric
 from lab.vpc.traffic import Traffic, TrafficError, TrafficSettings
 from plugins.module_utils._traffic import client, server
 from plugins.module_utils._traffic.client import BulkFlow, Log
-from plugins.module_utils._traffic.protocol import BLOCK_BYTES, content
+from plugins.module_utils._traffic.protocol import BLOCK_BYTES, content, recovery_timeout
 from plugins.module_utils._traffic.record import Outage, Probe, Record, from_moment, outages, parse, read, summarise
-from plugins.module_utils._traffic.waiting import has_recovered, is_established, recovery_timeout
+from plugins.module_utils._traffic.waiting import has_recovered, is_established
 from tests.support.lab.traffic_in_memory import Network, Socket
 from tests.support.lab.vpc_helpers import ELASTIC, FLOATING_INTERFACE, become_nat, with_pair
 
@@ -336,11 +336,20 @@ def test_probes_without_a_reply_at_the_end_count_as_lost(play: Play) -> None:
 
 def test_flows_that_a_nat_has_forgotten_are_reported_and_reopened(play: Play) -> None:
     network = Network(dark=(100.505, 101), forgets=True)
-    record = summarise(play(network, "--seconds 4 --renew 2 --echo-flows 1 --download-flows 1"))
+    record = summarise(play(network, "--seconds 8 --renew 2 --echo-flows 1 --download-flows 1"))
     assert record.died() == ["echo-1: no data", "download-1: no data", "bulk: no data"]
     assert [flow.last_data for flow in record.flows[:3]] == pytest.approx([100.5] * 3, abs=0.1)
     assert {flow.name for flow in record.flows if flow.alive} == {"echo-1/2", "download-1/2", "bulk/2", "udp"}
     assert not any(end.is_open for end in network.ends if isinstance(end.protocol, client.Flow))
+
+
+def test_flows_are_not_given_up_during_an_outage_or_before_they_could_retransmit(play: Play) -> None:
+    """After an outage of 14 s, TCP sends again at 26 s. The trial's limit of 20 s reported its connections as dead."""
+    network = Network(dark=(100.505, 104), forgets=True)
+    options = "--renew 2 --echo-flows 1 --download-flows 0 --no-bulk"
+    events = play(network, f"--seconds 15 {options}")
+    [closed] = [each["t"] for each in events if each.get("event") == "closed"]
+    assert 0 <= closed - (104 + recovery_timeout(3.5)) < 1.5
 
 
 def test_a_flow_that_its_server_has_closed_is_reported_and_reopened(play: Play) -> None:

@@ -7,7 +7,7 @@ from __future__ import annotations
 import time
 
 from lab.vpc.traffic import Traffic
-from plugins.module_utils._traffic.waiting import recovery_timeout
+from plugins.module_utils._traffic.protocol import recovery_timeout
 from tests.support.e2e.pair_under_test import PairUnderTest
 
 LIMIT = 60.0  # seconds; generous: figures are the benchmark's business
