@@ -26,7 +26,6 @@ build_ignore:
   - terraform
   - tests
   - tools
-  - docs/reference/templates
   - nat-test-*
   - .checkov.yaml
   - .ci

@@ -25,7 +25,7 @@ jobs:
       matrix:
         include:
           - name: Static checks and unit tests
-            suites: lint docs sanity units unit packaging snapshots simulation debian harness/faults harness/mutants harness/runner
+            suites: lint docs docsite sanity units unit packaging snapshots simulation debian harness/faults harness/mutants harness/runner
           - name: Ansible against the emulator
             suites: emulator/ansible emulator/plugins
           - name: Terraform against the emulator
