@@ -7,14 +7,16 @@ from __future__ import annotations
 import json
 import re
 import shutil
+import time
 from abc import ABC, abstractmethod
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from tools.acceptance.account import RUN_TAG, Account, Failure, Json
 from tools.acceptance.network import Network
 from tools.acceptance.workspace import CLONE, Workspace
 
+DESTROY_RETRY_SECONDS = 60.0
 ROLE_PREFIXES = ("router_", "cluster_", "monitoring_")  # of the variables that Terraform takes in `settings`
 # Each tool's setting for the instance type, with its default.
 NODE_TYPE_SETTINGS = {"ansible": ("provision_instance_type", "t3.small"), "terraform": ("instance_types", "t4g.small")}
@@ -29,6 +31,7 @@ class Deployer(ABC):
     name: str
     ssh_cidr: str
     overrides: Json
+    retried: dict[str, str] = field(default_factory=dict)  # for the report: the errors of commands that were repeated
 
     @property
     def tags(self) -> dict[str, str]:
@@ -130,7 +133,13 @@ class Terraform(Deployer):
         self._run("apply", "-auto-approve")
 
     def remove(self) -> None:
-        self._run("destroy", "-auto-approve")
+        """Repeat a failed `destroy` once, as "If destroy fails" in docs/terraform-reference.md advises."""
+        try:
+            self._run("destroy", "-auto-approve")
+        except Failure as error:
+            self.retried["The first destroy, which was repeated"] = str(error)
+            time.sleep(DESTROY_RETRY_SECONDS)
+            self._run("destroy", "-auto-approve")
 
     def _configure(self) -> None:
         outputs = {"inventory": {"value": "${module.nat.inventory}"}}

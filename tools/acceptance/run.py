@@ -214,7 +214,10 @@ class Run:
             found = [each.label for each in search.resources if each.is_product]
             return found + [f"{label}: {error}" for label, error in search.errors.items()]
 
-        self._deployer.remove()
+        try:
+            self._deployer.remove()
+        finally:
+            self._report.logs |= self._deployer.retried
         try:
             self._account.wait(lambda: not leftovers(), "the cluster's resources to vanish", 120)
         except Failure as error:

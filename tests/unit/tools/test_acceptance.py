@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import copy
 import os
 import re
@@ -16,7 +17,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown im
 from botocore.exceptions import ClientError
 
 from lab import ROOT
-from tools.acceptance import network, preflight, probe, run, web_client
+from tools.acceptance import deployers, network, preflight, probe, run, web_client
 from tools.acceptance.__main__ import main
 from tools.acceptance.account import Failure
 from tools.acceptance.cleanup import PRODUCT_TAGS, belongs_to
@@ -279,3 +280,14 @@ def test_a_failed_stage_skips_only_those_that_depend_on_it(failing, skipped, err
     assert {stage.name: stage.result for stage in report.stages} == expected
     assert [stage.name for stage in report.stages[-2:]] == [run.ASK, run.CLEAN_UP]
     assert "Traceback" not in "".join(shown)
+
+
+@pytest.mark.parametrize("failures", [0, 1, 2])
+def test_a_failed_destroy_is_repeated_once_and_reported(failures, monkeypatch):
+    monkeypatch.setattr(deployers.time, "sleep", lambda _seconds: None)
+    workspace = Mock(**{"run.side_effect": [*[Failure("unexpected state 'available'")] * failures, ""]})
+    terraform = deployers.Terraform(Mock(), workspace, "nat-test-1", "192.0.2.1/32", {})
+    with pytest.raises(Failure) if failures == 2 else contextlib.nullcontext():
+        terraform.remove()
+    assert workspace.run.call_count == min(failures + 1, 2)
+    assert [*terraform.retried.values()] == ["unexpected state 'available'"] * min(failures, 1)
