@@ -8,12 +8,13 @@ Each account is read in a process of its own, from stand-ins for boto3's clients
 from __future__ import annotations
 
 import argparse
-import multiprocessing
-import resource
+import re
+import subprocess
+import sys
 from collections.abc import Iterator
-from concurrent.futures import ProcessPoolExecutor
 from datetime import datetime, timedelta, timezone
 from functools import partial
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
@@ -66,8 +67,8 @@ def add_options(parser: argparse.ArgumentParser) -> None:
 def run(options: argparse.Namespace) -> dict[str, Any]:
     mebibytes = {}
     for gateways in GATEWAYS:
-        with ProcessPoolExecutor(1, multiprocessing.get_context("spawn"), max_tasks_per_child=1) as pool:
-            mebibytes[gateways] = max(pool.map(_peak_memory, [gateways] * options.runs))
+        command = [sys.executable, "-m", __name__, str(gateways)]
+        mebibytes[gateways] = max(float(subprocess.check_output(command, timeout=900)) for _ in range(options.runs))
         print(f"{gateways} gateways: {mebibytes[gateways]:.0f} MiB")
     growth = mebibytes[GATEWAYS[-1]] / mebibytes[GATEWAYS[0]]
     failures = [f"the memory grows by a factor of {growth:.1f}"] if growth > MOST_GROWTH else []
@@ -81,4 +82,10 @@ def _peak_memory(gateways: int) -> float:
     savings = sum("Saving" in line for line in assess.format_lines(assess.Account(clients, clients), [], "terraform"))
     if savings * len(ZONES) != gateways:
         raise RuntimeError(f"the assessment found a saving in only {savings} VPCs")
-    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
+    # getrusage would report the larger peak of the process that has started this one.
+    [kibibytes] = re.findall(r"VmHWM:\s+(\d+)", Path("/proc/self/status").read_text())
+    return int(kibibytes) / 1024
+
+
+if __name__ == "__main__":
+    print(_peak_memory(int(sys.argv[1])))
