@@ -133,7 +133,11 @@ def test_a_run_whose_credentials_expire_says_how_to_clean_up(crowded):
         (run.CREATE_VPC, "CreateSubnet"),
         (run.DEPLOY, "RunInstances"),
         (run.REACH_INTERNET, "RunInstances"),
+        (run.DEPLOY_AGAIN, "DescribeAddresses"),
+        (run.FAIL_OVER, "RunInstances"),
         (run.BYPASS, "CreateNatGateway"),
+        (run.END_BYPASS, "ReplaceRoute"),
+        (run.REMOVE, "DeleteAutoScalingGroup"),
         (run.ASK, "CreateNetworkInterface"),
         (run.CLEAN_UP, "TerminateInstances"),
     ],
@@ -141,6 +145,8 @@ def test_a_run_whose_credentials_expire_says_how_to_clean_up(crowded):
 def test_credentials_that_expire_locally_leave_a_report_and_the_cleanup_command(account, stage, action, tmp_path):
     """botocore raises RuntimeError before it sends a request."""
     before = account.inventory()
+    if stage == run.FAIL_OVER:
+        account.user.environment["TRIAL_IMAGE"] = DEBIAN_13_AMI
     with renewable_session(account.user, tmp_path) as expire:
         assert account.run_until(stage, action, lambda _process: expire()) == 1
     assert "Traceback" not in account.user.output

@@ -29,7 +29,7 @@
     - name: Probe undocumented EC2 behavior
       evernat.aws.trial_questions:
         subnet_id: "{{ provision_subnet_id }}"
-        tags: {"evernat:trial": "{{ provision_name }}"}
+        tags: "{{ __trial_wanted.tags | combine({'evernat:trial': provision_name}) }}"
         wait_timeout: 120
       register: asked
       failed_when: asked is failed or 'the probes did not finish' in asked.answers | string
