@@ -69,7 +69,7 @@ antsibull_ext_color_scheme = "default-autodark"
 
 
 class ConsoleLexer(RegexLexer):
-    """Pygments' own takes an output line with # for a prompt, and a command's second line for output."""
+    """A lexer for shell sessions. That of Pygments mistakes # for a prompt, and a continued command for output."""
 
     tokens: ClassVar = {
         "root": [
@@ -80,7 +80,7 @@ class ConsoleLexer(RegexLexer):
 
 
 class HclLexer(RegexLexer):
-    """Pygments' own rejects valid expressions."""
+    """A lexer for HCL. That of Pygments rejects valid expressions."""
 
     tokens: ClassVar = {"root": [(r"#.*", Comment), (r'"[^"\n]*"', String), (r"^\w+", Name.Tag), (r"\w+|\W", Text)]}
 
@@ -106,9 +106,8 @@ def _adapt(_app: Any, page: str, source: list[str]) -> None:
     elif page == "CHANGELOG":
         source[0] = re.sub(r'<a id="([\w-]+)"></a>', r"(\1)=", source[0])
     elif page.startswith("collection/"):
-        source[0] = re.sub(
-            r"^\.\. contents::\n(?: +:.*\n)*", "", source[0], flags=re.MULTILINE
-        )  # the theme has its own
+        # The theme has its own table of contents, and the collection is not on Ansible Galaxy.
+        source[0] = re.sub(r"^\.\. contents::\n(?: +:.*\n)*", "", source[0], flags=re.MULTILINE)
         source[0] = source[0].replace("collection install evernat.aws`", "collection install .` in a clone")
     elif page in REDIRECTS:
         source[0] = f"---\norphan: true\nnosearch: true\n---\n{source[0]}"

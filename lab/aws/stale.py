@@ -32,9 +32,10 @@ def tags_addresses(action: str, parameters: Mapping[str, str]) -> bool:
 
 @dataclass
 class Question:
-    """history: each answer, after the moment since which it has held.
+    """A distinct Describe request, with its recent responses.
 
-    changes: how many the world had had when `remember` last asked.
+    history: pairs of a time and the response that was current from then on.
+    changes: the value of `World.changes` when `remember` last sent the request.
     """
 
     action: str

@@ -13,9 +13,8 @@ NAME = "lab"  # the default of lab/up
 
 
 def run(script):
-    sudo = (
-        'sudo() { env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 HOME=/root $kept "$@"; }'  # the tests are root
-    )
+    # The tests already run as root, so this sudo only resets the environment.
+    sudo = 'sudo() { env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 HOME=/root $kept "$@"; }'
     kept = f"EVERNAT_CACHE={os.environ['EVERNAT_CACHE']}" if "EVERNAT_CACHE" in os.environ else ""
     argv = ["bash", "-c", f"kept={kept}\n{sudo}\n{script}"]
     return subprocess.run(argv, cwd=ROOT, stdout=subprocess.PIPE, text=True, timeout=1800).stdout
