@@ -5,7 +5,7 @@
 # It boots again at once, unlike with the fault `hang`.
 # fault.yml sets __trial_active_node to the active node.
 - name: Reset the active node
-  ansible.builtin.command: systemd-run --on-active=1 systemctl reboot --force --force
+  ansible.builtin.command: systemd-run --on-active=1 --timer-property=AccuracySec=1s systemctl reboot --force --force
   # vars/main.yml checks this result for a connection error.
   register: __trial_fault_result
   changed_when: true
