@@ -190,7 +190,7 @@ class Lab:
 
     def up(self) -> None:
         """Make everything but the pair. What a killed run of the same name left is removed first."""
-        self._claim()
+        self._lock = lock(self.settings.name)  # a second lab of that name would purge this one
         purge(self.settings.name)
         self.state.mkdir(parents=True, mode=0o700)
         OUT.mkdir(exist_ok=True)
@@ -215,10 +215,6 @@ class Lab:
         furnish(self.operator_netns, self.state, {CHECK_IP_NAME: CHECK_IP_ADDRESS})
         self.pair_file = self._write_pair_file()
         self._firmware.start()
-
-    def _claim(self) -> None:
-        """Take the lab's name for this process: a second lab of that name would purge this one."""
-        self._lock = lock(self.settings.name)
 
     def down(self) -> None:
         """Remove everything: hosts, namespaces, state."""

@@ -2,8 +2,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Roll a cluster with a maintenance window back to the last release with each tool, as docs/upgrading.md describes."""
 
-import time
-
 from lab import released
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import Pair
@@ -25,9 +23,7 @@ def assert_rolled_back(pair):
         assert (status["version"], status["troubles"]) == (VERSION, [])
         assert unattended.WINDOW_CONF not in pair.run(node, "ls", "/etc/apt/apt.conf.d")
 
-    began = time.time()
-    pair.run(node, "evernat", "patch", "--now")
-    assert unattended.wait_for_run(pair, node, after=began - 1)["result"] == "succeeded"
+    assert unattended.patch_now(pair, node)["result"] == "succeeded"
 
     services.bring_home()
     [active] = [node for node in pair.lab.pair() if pair.name(node) == "nat-a"]

@@ -4,8 +4,6 @@
 
 from __future__ import annotations
 
-import time
-
 from lab.hosts.image import MIRROR
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import Pair
@@ -17,12 +15,6 @@ from tests.support.e2e.released_cluster import build
 RELEASE = "660631d7"
 
 
-def patch_now(pair):
-    instance, began = pair.lab.pair()[0], time.time()
-    pair.run(instance, "evernat", "patch", "--now")
-    return unattended.wait_for_run(pair, instance, after=began - 1)
-
-
 def test_the_upgrade_loses_no_packet_and_keeps_the_last_result(tmp_path):
     with Lab(LabSettings(name=lab_name("releasewindow"), delays=QUICK_DELAYS)) as lab:
         lab.aws.settings.unseen = ("instance-profile",)
@@ -31,7 +23,7 @@ def test_the_upgrade_loses_no_packet_and_keeps_the_last_result(tmp_path):
         build(RELEASE, pair, tmp_path)
         services = Services(pair)
         services.wait_settled()
-        before = patch_now(pair)
+        before = unattended.patch_now(pair, lab.pair()[0])
         assert before["result"] == "succeeded"
 
         seen = services.play(lambda: pair.playbook("site"))
@@ -45,6 +37,6 @@ def test_the_upgrade_loses_no_packet_and_keeps_the_last_result(tmp_path):
             pair.run(instance, "sh", "-c", f"rm -r /{MIRROR}/backports && touch --date=@0 /var/lib/apt/lists")
         assert "despite an error" in pair.playbook("site", "-e", '{"monitoring_exporters": ["node"]}').output
         unattended.offer(pair, "nftables", "a", "")
-        assert patch_now(pair)["result"] == "succeeded"
+        assert unattended.patch_now(pair, lab.pair()[0])["result"] == "succeeded"
         assert all(unattended.has_update(pair, each, "a", "nftables") for each in lab.pair())
         assert [each["kind"] for each in unattended.status(pair, instance)["troubles"]] == ["apt-source"]

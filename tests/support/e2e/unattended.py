@@ -143,6 +143,13 @@ def wait_for_run(pair, instance, after):
     return status(pair, instance)["patching"]["last_run"]
 
 
+def patch_now(pair, instance):
+    """Start a patch run from a node, and return its result."""
+    began = time.time()
+    pair.run(instance, "evernat", "patch", "--now")
+    return wait_for_run(pair, instance, after=began - 1)
+
+
 def journals(pair):
     hosts = [host for host in pair.lab.pair_hosts() if host.is_on()]
     return "\n".join(host.journal("--unit=evernat-patch", "--lines=40") for host in hosts)
