@@ -527,6 +527,8 @@ releases:
       - Terraform - The way back to NAT gateways cut off all clients if the cluster
         had fewer egress IPs than private route tables. The plan check refuses that,
         and the manual has steps for this layout.
+      - The faults ``crash`` and ``reboot`` of the playbook ``trial`` no longer start
+        up to a minute late.
       - The manual's command blocks continued after an error.
       - The problem ``fast-path`` failed ``verify``, and so blocked ``upgrade``, which
         is its fix.
@@ -596,5 +598,6 @@ releases:
     - lag.yml
     - patching.yml
     - safe-commands.yml
+    - trial-timer.yml
     - trial.yml
     release_date: '2027-01-02'
