@@ -4,7 +4,9 @@
 
 from __future__ import annotations
 
+import math
 import time
+from unittest import mock
 
 import pytest
 
@@ -56,10 +58,12 @@ def test_a_failover_by_the_api_alone_pages_nobody_and_the_replacement_catches_up
         clients.add("client")
         assert cluster.tofu.shell(show).count("active, up to date") == 3
         assert cluster.tofu.shell(find).strip() == lost
-        cluster.tofu.shell(f"active={lost}\n{stop}")
-        clients.wait_flowing()
-        assert cluster.tofu.shell(find).strip() == cluster.instances()["nat-b"]
-        cluster.wait_until("the report is stale", lambda: f"{lost}  STALE" in cluster.tofu.shell(show, codes=(0, 1)))
+        # In the lab, a replacement can overwrite the report before a peer has written its next one.
+        with mock.patch.object(lab.aws.settings, "scaling_delay", math.inf):
+            cluster.tofu.shell(f"active={lost}\n{stop}")
+            clients.wait_flowing()
+            assert cluster.tofu.shell(find).strip() == cluster.instances()["nat-b"]
+            cluster.wait_until("it is stale", lambda: f"{lost}  STALE" in cluster.tofu.shell(show, codes=(0, 1)))
         cluster.wait_until("a replacement runs", lambda: cluster.instances().get("nat-a") in lab.hosts.keys() - {lost})
         new = cluster.instances()["nat-a"]
         cluster.wait_until("it has its packages", lambda: "corosync" in cluster.run(new, "ls", "/usr/sbin"))
