@@ -14,9 +14,12 @@ import re
 import shutil
 from collections.abc import Iterator, Sequence
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from lab import ROOT
-from tests.support.terraform.tofu import Tofu
+
+if TYPE_CHECKING:  # a unit test imports this module, and ansible-test runs it without the lab
+    from tests.support.terraform.tofu import Tofu
 
 PAGE = ROOT / "docs/migration-terraform.md"
 SOURCE = "./evernat/terraform"  # of the NAT module in the documented blocks, relative to the root module
