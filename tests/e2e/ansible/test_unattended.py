@@ -134,10 +134,9 @@ def test_a_fixed_package_heals_the_cluster_in_the_next_window(pair):
 
 
 def test_an_update_that_does_not_boot_spares_the_working_node(pair, clients):
-    holder, boot, began = pair.holder, pair.boot_id(pair.holder), time.time()
+    holder, boot = pair.holder, pair.boot_id(pair.holder)
     unattended.offer_update(pair, "b", AT_NEXT_BOOT.replace("{}", "systemctl --force poweroff"))
-    pair.run(holder, "evernat", "patch", "--now")
-    run = unattended.wait_for_run(pair, holder, after=began - 1)
+    run = unattended.patch_now(pair, holder)
     assert (run["result"], "nat-b has not returned" in run["reason"]) == ("failed", True), run
     wait_for_alert(pair, "nat-b has not returned")
     assert (pair.holder, pair.boot_id(holder), unattended.has_update(pair, holder, "b")) == (holder, boot, False)

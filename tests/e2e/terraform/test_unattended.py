@@ -63,7 +63,9 @@ def test_a_failover_by_the_api_alone_pages_nobody_and_the_replacement_catches_up
             cluster.tofu.shell(f"active={lost}\n{stop}")
             clients.wait_flowing()
             assert cluster.tofu.shell(find).strip() == cluster.instances()["nat-b"]
-            cluster.wait_until("it is stale", lambda: f"{lost}  STALE" in cluster.tofu.shell(show, codes=(0, 1)))
+            cluster.wait_until(
+                "the report is stale", lambda: f"{lost}  STALE" in cluster.tofu.shell(show, codes=(0, 1))
+            )
         cluster.wait_until("a replacement runs", lambda: cluster.instances().get("nat-a") in lab.hosts.keys() - {lost})
         new = cluster.instances()["nat-a"]
         cluster.wait_until("it has its packages", lambda: "corosync" in cluster.run(new, "ls", "/usr/sbin"))
