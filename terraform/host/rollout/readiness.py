@@ -59,6 +59,10 @@ def may_fail_back(status: Json, host: str) -> bool:
     )
 
 
+def is_critical(status: Json) -> bool:
+    return any(each["level"] == "critical" for each in status.get("troubles") or ())
+
+
 def is_patching(status: Json) -> bool:
     """Return whether the maintenance window is patching an instance."""
     return any(each["kind"] == "patching" for each in status.get("troubles") or ())

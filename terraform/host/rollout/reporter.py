@@ -35,7 +35,10 @@ class Reporter:
 
     def observe(self) -> None:
         """Update the fields that come from `evernat status`."""
-        report, max_age = self.report, WAITING_STATUS_CACHE_SECONDS if self.is_waiting else STATUS_CACHE_SECONDS
+        report = self.report
+        # A status from the middle of a failover would report an outage long after its end.
+        may_be_old = self.is_waiting and not readiness.is_critical(report.status)
+        max_age = WAITING_STATUS_CACHE_SECONDS if may_be_old else STATUS_CACHE_SECONDS
         if time.monotonic() - self._status_at > max_age:
             report.status, self._status_at = self._node.status(), time.monotonic()
         report.role, report.problems = readiness.role(report.status, self._host), readiness.problems(report.status)

@@ -54,6 +54,12 @@ def test_a_failover_by_the_api_alone_pages_nobody_and_the_replacement_catches_up
     [chain] = (step.command for step in tutorial.steps("terraform") if "--skip-os-shutdown" in step.command)
     _ip, find, stop = chain.split(" &&\n")
     find = f'ip={cluster.tofu.outputs()["nat_public_ips"][0]}\n{find}\necho "$active"'
+
+    def shows_only_the_loss():
+        """A report from the middle of the failover is critical until the next one replaces it."""
+        shown = cluster.tofu.shell(f'{show}\necho "exit code $?"')
+        return f"{lost}  STALE" in shown and "exit code 1" in shown
+
     with Clients(lab) as clients:
         clients.add("client")
         assert cluster.tofu.shell(show).count("active, up to date") == 3
@@ -63,9 +69,7 @@ def test_a_failover_by_the_api_alone_pages_nobody_and_the_replacement_catches_up
             cluster.tofu.shell(f"active={lost}\n{stop}")
             clients.wait_flowing()
             assert cluster.tofu.shell(find).strip() == cluster.instances()["nat-b"]
-            cluster.wait_until(
-                "the report is stale", lambda: f"{lost}  STALE" in cluster.tofu.shell(show, codes=(0, 1))
-            )
+            cluster.wait_until("the status is a warning about the lost instance", shows_only_the_loss)
         cluster.wait_until("a replacement runs", lambda: cluster.instances().get("nat-a") in lab.hosts.keys() - {lost})
         new = cluster.instances()["nat-a"]
         cluster.wait_until("it has its packages", lambda: "corosync" in cluster.run(new, "ls", "/usr/sbin"))
