@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from _evernat_core import bypass
-from _evernat_core.problems import ROLLOUT, blocks
+from _evernat_core.problems import CRITICAL, ROLLOUT, blocks
 from rollout import clients, layout
 from rollout.model import ACTIVE, APPLIED, IN_SERVICE, STANDBY, Json, Report, Target
 
@@ -60,7 +60,7 @@ def may_fail_back(status: Json, host: str) -> bool:
 
 
 def is_critical(status: Json) -> bool:
-    return any(each["level"] == "critical" for each in status.get("troubles") or ())
+    return any(each["level"] == CRITICAL for each in status.get("troubles") or ())
 
 
 def is_patching(status: Json) -> bool:
@@ -104,7 +104,7 @@ def unready_routes(target: Target, own: Report, vpc: clients.Vpc, is_bypassed: b
             holder = nodes[service["holder"]]["interface_id"]
             for route in clients.misrouted(nodes[service["name"]], holder, target.variables, vpc):
                 yield f"{route} does not lead to {service['holder']}"
-    yield from (text for text in own.problems if text.startswith("critical"))
+    yield from (text for text in own.problems if text.startswith(CRITICAL))
     if (alarms := own.status.get("alarms")) and not alarms["established"]:  # a new alarm would fire
         yield f"CloudWatch does not have the instance's health yet ({alarms['error'] or 'a new metric takes a while'})"
     if not own.could_take_over:
