@@ -58,6 +58,7 @@ def test_a_failover_by_the_api_alone_pages_nobody_and_the_replacement_catches_up
     def shows_only_the_loss():
         """A report from the middle of the failover is critical until the next one replaces it."""
         shown = cluster.tofu.shell(f'{show}\necho "exit code $?"')
+        assert shown.split()[-1] in ("0", "1", "2"), shown
         return f"{lost}  STALE" in shown and "exit code 1" in shown
 
     with Clients(lab) as clients:
