@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import functools
 import ipaddress
 import re
 from collections.abc import Callable, Mapping, Sequence
@@ -88,8 +89,13 @@ def _listed(value: Any) -> list[Any]:
 
 
 def _like(value: str, wanted: str, fold: bool = False) -> bool:
-    text = "".join(".*" if char == "*" else "." if char == "?" else re.escape(char) for char in wanted)
-    return re.fullmatch(text, value, re.DOTALL | (re.IGNORECASE if fold else 0)) is not None
+    return _pattern(wanted, fold).fullmatch(value) is not None
+
+
+@functools.lru_cache(maxsize=4096)  # each request is compared with all actions and resources of the caller's policies
+def _pattern(wildcards: str, fold: bool) -> re.Pattern[str]:
+    text = "".join(".*" if char == "*" else "." if char == "?" else re.escape(char) for char in wildcards)
+    return re.compile(text, re.DOTALL | (re.IGNORECASE if fold else 0))
 
 
 def _expanded(text: str, context: Context) -> str:
