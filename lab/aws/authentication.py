@@ -60,6 +60,10 @@ class Caller:
     def is_operator(self) -> bool:
         return self.session is None
 
+    @property
+    def is_instance(self) -> bool:
+        return self.host.startswith("i-")
+
 
 OPERATOR = Caller("operator", "operator")
 

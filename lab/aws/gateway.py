@@ -272,7 +272,7 @@ class Gateway:
                 else:
                     self._world.changed()
             return reply
-        return self._memory.read(key, lambda: self._world.call(act))
+        return self._memory.read(key, lambda: self._world.call(act), caller.is_instance)
 
     def _check(self, request: Request, caller: Caller) -> None:
         if request.service == "ec2":

@@ -3,11 +3,13 @@
 """Emulate stale reads by recording the response history of each distinct Describe request.
 
 EC2 is eventually consistent. A new request has no history, so it gets the current state. History for a host's requests
-is recorded even while stale reads are disabled.
+is recorded even while stale reads are disabled. A request that only users make is forgotten after `KEPT` seconds without
+use, because each known request delays all writes.
 """
 
 from __future__ import annotations
 
+import math
 import threading
 import time
 from collections import OrderedDict
@@ -36,12 +38,14 @@ class Question:
 
     history: pairs of a time and the response that was current from then on.
     changes: the value of `World.changes` when `remember` last sent the request.
+    expires: when the request is forgotten. An instance's never is: the next failover may repeat it at any time.
     """
 
     action: str
     ask: Callable[[], Any]
     history: list[tuple[float, Any]] = field(default_factory=list)
     changes: int | None = None
+    expires: float = 0.0
 
     def note(self, answer: Any, changed_at: float) -> None:
         """Record an answer. If the world has changed since the previous one, this one has held since that change."""
@@ -70,7 +74,7 @@ class Memory:
         with self._guard:
             self._questions.clear()
 
-    def read(self, key: Key, ask: Callable[[], Any]) -> Any:
+    def read(self, key: Key, ask: Callable[[], Any], by_instance: bool) -> Any:
         """The answer of `stale_reads` seconds ago, as far as it is known."""
         changed_at = self._world.changed_at
         answer = ask()
@@ -78,6 +82,7 @@ class Memory:
         moment = now - self._world.settings.stale_reads
         with self._guard:
             question = self._questions.setdefault(key, Question(dict(key[1]).get("Action", ""), ask))
+            question.expires = math.inf if by_instance else max(question.expires, now + KEPT)
             history = question.history
             self._questions.move_to_end(key)
             while len(self._questions) > MOST_QUESTIONS:
@@ -98,7 +103,9 @@ class Memory:
         """
         changes = self._world.changes
         changed_at = self._world.changed_at
+        now = time.monotonic()
         with self._guard:
+            self._questions = OrderedDict((key, each) for key, each in self._questions.items() if each.expires > now)
             if self._world.settings.stale_reads <= 0:
                 for question in self._questions.values():
                     question.history.clear()

@@ -25,7 +25,7 @@ from botocore.exceptions import BotoCoreError, ConnectionClosedError, ReadTimeou
 from botocore.parsers import ResponseParserError
 
 from lab import ROOT
-from lab.aws import AwsSettings, Call, CallLog, Fault
+from lab.aws import AwsSettings, Call, CallLog, Fault, stale
 from lab.aws.hooks import Hooks
 from lab.aws.stale import Memory, tags_addresses
 from lab.aws.tls import make_ca, make_cert, server_context
@@ -233,13 +233,13 @@ def test_a_nodes_earlier_request_gets_stale_responses_at_once() -> None:
     key = memory.key("ec2", {"Action": "DescribeAddresses"}, is_hosts=True)
     assert key is not None
     assert memory.key("ec2", {"Action": "DescribeAddresses"}, is_hosts=False) is None
-    assert memory.read(key, lambda: state[0]) == "before"
+    assert memory.read(key, lambda: state[0], by_instance=True) == "before"
     settings.stale_reads = 0.2
     memory.remember()
     state[0] = "after"
-    assert memory.read(key, lambda: state[0]) == "before"
+    assert memory.read(key, lambda: state[0], by_instance=True) == "before"
     time.sleep(0.25)
-    assert memory.read(key, lambda: state[0]) == "after"
+    assert memory.read(key, lambda: state[0], by_instance=True) == "after"
 
 
 def test_a_write_waits_only_for_the_questions_that_may_have_news() -> None:
@@ -247,7 +247,7 @@ def test_a_write_waits_only_for_the_questions_that_may_have_news() -> None:
     world = World(AwsSettings(stale_reads=5.0), Hooks())
     memory, asked = Memory(world), list[str]()
     for action in ("DescribeAddresses", "DescribeRouteTables"):
-        memory.read(("ec2", (("Action", action),)), partial(asked.append, action))
+        memory.read(("ec2", (("Action", action),)), partial(asked.append, action), by_instance=True)
 
     def asked_by_a_write() -> list[str]:
         asked.clear()
@@ -260,6 +260,24 @@ def test_a_write_waits_only_for_the_questions_that_may_have_news() -> None:
     assert asked_by_a_write() == ["DescribeAddresses", "DescribeRouteTables"]
     tagged = [tags_addresses("CreateTags", {"ResourceId.1": each}) for each in ("eipalloc-1", "eni-1")]
     assert [*tagged, tags_addresses("ReplaceRoute", {})] == [True, False, False]
+
+
+def test_a_write_does_not_wait_for_requests_that_a_user_made_long_ago(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A deployment makes dozens of distinct requests. Repeating them for each write lets the nodes' calls time out."""
+    memory, asked = Memory(World(AwsSettings(stale_reads=5.0), Hooks())), list[str]()
+
+    def read(action: str, by_instance: bool) -> None:
+        memory.read(("ec2", (("Action", action),)), partial(asked.append, action), by_instance)
+
+    with monkeypatch.context() as long_ago:
+        long_ago.setattr(stale, "KEPT", 0.0)
+        read("DescribeVpcs", by_instance=False)
+        read("DescribeRouteTables", by_instance=True)
+        read("DescribeRouteTables", by_instance=False)
+    read("DescribeSubnets", by_instance=False)
+    asked.clear()
+    memory.remember()
+    assert asked == ["DescribeRouteTables", "DescribeSubnets"]
 
 
 def another_subnet(aws: Account) -> str:
