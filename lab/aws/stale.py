@@ -3,8 +3,8 @@
 """Emulate stale reads by recording the response history of each distinct Describe request.
 
 EC2 is eventually consistent. A new request has no history, so it gets the current state. History for a host's requests
-is recorded even while stale reads are disabled. A request that only users make is forgotten after `KEPT` seconds without
-use, because each known request delays all writes.
+is recorded even while stale reads are disabled. A request that only users make is forgotten after `KEPT` seconds
+without use, because each known request delays all writes.
 """
 
 from __future__ import annotations
