@@ -137,7 +137,7 @@ def _common_context(
     }
     for key, value in _role_tags(session.role_arn).items():
         context[f"aws:principaltag/{key}"] = [value]
-    if caller.host.startswith("i-"):
+    if caller.is_instance:
         context["ec2:sourceinstancearn"] = [_arn(backend, "instance", caller.host)]
         context["ec2:roledelivery"] = ["2.0"]  # its keys came by IMDSv2
     if action in ("CreateTags", "DeleteTags"):  # others name those of each kind that they make

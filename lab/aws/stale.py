@@ -20,7 +20,7 @@ from typing import Any
 from lab.aws.world import World
 
 MOST_QUESTIONS = 64
-KEPT = 120.0  # seconds of history
+KEPT = 120.0  # seconds for which responses, and the unused requests of users, are kept
 SHOW_ADDRESSES_TAGS = ("DescribeAddresses", "DescribeTags")
 
 Key = tuple[str, tuple[tuple[str, str], ...]]
@@ -38,7 +38,8 @@ class Question:
 
     history: pairs of a time and the response that was current from then on.
     changes: the value of `World.changes` when `remember` last sent the request.
-    expires: when the request is forgotten. An instance's never is: the next failover may repeat it at any time.
+    expires: when the request is forgotten. An instance's request does not expire, because the next failover may
+        repeat it at any time.
     """
 
     action: str
