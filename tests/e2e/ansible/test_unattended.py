@@ -144,6 +144,7 @@ def test_an_update_that_does_not_boot_spares_the_working_node(pair, clients):
 
 
 def test_nothing_is_patched_in_a_partition(pair, clients):
+    unattended.wait_until_no_run_is_open(pair)
     before, began = unattended.boots(pair), time.time()
     unattended.offer_update(pair, "d")
     pair.lab.cut_ring()

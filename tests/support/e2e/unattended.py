@@ -131,16 +131,28 @@ def status(pair, instance):
 
 def wait_for_run(pair, instance, after):
     """Wait until a node knows the result of a run that began after this Unix time, and return it."""
-    found = {}
 
     def has_ended():
         time.sleep(5)
-        found.update(json.loads(pair.run(instance, "cat", "/var/lib/evernat/patching.json")))
-        return found["last_run"] > after
+        return read_progress(pair, instance)["last_run"] > after
 
     wait_for("the patch run has ended", has_ended, RUN_SECONDS, lambda: journals(pair))
     print(journals(pair))
     return status(pair, instance)["patching"]["last_run"]
+
+
+def wait_until_no_run_is_open(pair):
+    """A node that was down when a run ended learns the result from its peer, at its timer's next check."""
+
+    def are_all_closed():
+        time.sleep(5)
+        return not any(read_progress(pair, instance)["is_open"] for instance in pair.lab.pair())
+
+    wait_for("no patch run is open", are_all_closed, RUN_SECONDS, lambda: journals(pair))
+
+
+def read_progress(pair, instance):
+    return json.loads(pair.run(instance, "cat", "/var/lib/evernat/patching.json"))
 
 
 def patch_now(pair, instance):
