@@ -47,6 +47,8 @@ def test_a_bypass_allocates_its_elastic_ip_there_and_releases_it(local: Site) ->
     (added,) = local.ec2.describe_addresses(Filters=OF_BYPASS)["Addresses"]
     assert added["NetworkBorderGroup"] == GROUP
     route = {"RouteTableId": local.account.private_route_table_id, "DestinationCidrBlock": "0.0.0.0/0"}
-    local.ec2.replace_route(**route, NetworkInterfaceId=local.eni()["NetworkInterfaceId"])
+    eni = {"NetworkInterfaceId": local.eni()["NetworkInterfaceId"]}
+    local.ec2.attach_network_interface(**eni, InstanceId=local.hosts()[0]["InstanceId"], DeviceIndex=1)
+    local.ec2.replace_route(**route, **eni)
     local.play("evernat.aws.finish_bypass")
     assert local.ec2.describe_addresses(Filters=OF_BYPASS)["Addresses"] == []
