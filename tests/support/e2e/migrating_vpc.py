@@ -10,9 +10,10 @@ from typing import Any
 
 from lab import migration
 from lab.hosts.host import Host
-from lab.lab import OUT, Delays, Lab, LabSettings
+from lab.lab import Delays, Lab, LabSettings
 from lab.migration import Observation
 from lab.pair import Pair
+from tests.support.e2e.logs import save_logs
 from tests.support.e2e.migration_manual import ADDRESS, GATEWAY, Manual
 from tests.support.e2e.names import lab_name
 
@@ -79,9 +80,7 @@ def vpc_on_lab(name: str, zones: int = 2, ipv6: bool = False) -> Iterator[Vpc]:
         lab.aws.settings.nat_gateway_delay = GATEWAY_SECONDS
         Pair(lab).install()
         yield Vpc(lab)
-        for host in lab.hosts.values():
-            if host.is_on():
-                (OUT / f"{lab.settings.name}-{host.key}.log").write_text(journal(host))
+        save_logs(lab)
 
 
 def journal(host: Host) -> str:

@@ -12,9 +12,10 @@ from contextlib import ExitStack, contextmanager
 from lab import released
 from lab.cluster import wait_for
 from lab.hosts import image
-from lab.lab import OUT, Lab, LabError, LabSettings
+from lab.lab import Lab, LabError, LabSettings
 from lab.services import Services
 from lab.vpc.traffic import Traffic, TrafficSettings
+from tests.support.e2e.logs import save_logs
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.terraform.signed_repository import signed_repository
 from tests.support.terraform.tofu import MODULE_DIRECTORIES, copy_module, tofu
@@ -172,20 +173,8 @@ class Cluster(PairUnderTest):
         hosts = [self.lab.hosts[each] for each in self.lab.pair() if each in self.lab.hosts]
         return "\n".join(host.journal("--unit=evernat-apply", f"--lines={lines}") for host in hosts if host.is_on())
 
-    def save_logs(self):
-        """Write the AWS calls, and the logs of the instances that still exist, to lab/out/NAME."""
-        folder = OUT / self.lab.settings.name
-        folder.mkdir(parents=True, exist_ok=True)
-        calls = [f"{call}\n" for call in self.lab.aws.calls.since() if call.service != "imds"]
-        (folder / "calls.log").write_text("".join(calls))
-        for name, instance in self.instances().items():
-            if host := self.lab.hosts.get(instance):
-                (folder / f"{name}-{instance}.log").write_text(host.journal("--output=short-precise"))
-                for log in host.disk.glob("var/log/pacemaker/pacemaker.log"):
-                    shutil.copyfile(log, folder / f"{name}-{instance}-pacemaker.log")
-
     def destroy(self):
-        self.save_logs()
+        save_logs(self.lab)
         self.tofu.destroy()
 
     def leftovers(self):
@@ -270,4 +259,4 @@ def cluster_on_lab(name, folder, zones=1, **settings):
         try:
             yield cluster
         finally:
-            cluster.save_logs()
+            save_logs(cluster.lab)
