@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Save the logs of a failed test's lab, and remove all labs, also after SIGTERM or the crash of a worker."""
+"""Save the logs of a failed test's lab. Remove all labs at the end, also after SIGTERM or the crash of a worker."""
 
 from __future__ import annotations
 

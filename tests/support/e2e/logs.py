@@ -20,10 +20,9 @@ def save_logs(lab: Lab, subfolder: str = "") -> Path:
     (folder / "calls.log").write_text("".join(calls))
     for host in list(lab.hosts.values()):
         try:
-            journal = host.journal("--output=short-precise")
+            (folder / f"{host.key}.log").write_text(host.journal("--output=short-precise"))
             for log in host.disk.glob("var/log/pacemaker/pacemaker.log"):
                 shutil.copyfile(log, folder / f"{host.key}-pacemaker.log")
         except (HostError, OSError, subprocess.TimeoutExpired) as error:  # it may be launching or terminating
-            journal = f"The logs cannot be read: {error}\n"
-        (folder / f"{host.key}.log").write_text(journal)
+            (folder / f"{host.key}-error.log").write_text(f"The logs cannot be read: {error}\n")
     return folder
