@@ -530,6 +530,8 @@ releases:
       - The faults ``crash`` and ``reboot`` of the playbook ``trial`` no longer start
         up to a minute late.
       - The manual's command blocks continued after an error.
+      - The playbook ``trial`` overstated the downtime if packets were both lost and
+        delayed.
       - The problem ``fast-path`` failed ``verify``, and so blocked ``upgrade``, which
         is its fix.
       - The rollback of a switchover caused downtime if AWS needed more than 6 s to
@@ -588,7 +590,7 @@ releases:
       - site - ends with the cluster's status, and warns about values that YAML has
         converted and about variables that enable only half of a feature.
       - trial - the temporary resources get ``provision_tags``, or ``trial_tags``.
-      release_summary: Released on 2027-01-02. The commands that remove or reroute
+      release_summary: Released on 2027-01-03. The commands that remove or reroute
         are safe to repeat, and take all of a NAT's clients with them. No update reaches
         the active instance untested.
     fragments:
@@ -598,6 +600,11 @@ releases:
     - lag.yml
     - patching.yml
     - safe-commands.yml
+    - trial-overlap.yml
     - trial-timer.yml
     - trial.yml
-    release_date: '2027-01-02'
+    modules:
+    - description: Find, download or install the pending updates of a NAT instance
+      name: nat_host_packages
+      namespace: ''
+    release_date: '2027-01-03'

@@ -246,7 +246,23 @@ def outages(probes: Iterable[Probe], minimum_gap: float = MIN_OUTAGE_SECONDS) ->
             lost = 0
     if lost:
         found.append(Outage(start, None, lost))
-    return found
+    return _merge_overlapping(found)
+
+
+def _merge_overlapping(found: Iterable[Outage]) -> list[Outage]:
+    """Merge outages that overlap, so that their durations can be added up.
+
+    The reply that ends one run of lost probes may arrive after the next run has begun.
+    """
+    merged: list[Outage] = []
+    for outage in found:
+        previous = merged[-1] if merged else None
+        if previous and previous.end is not None and outage.start < previous.end:
+            end = None if outage.end is None else max(previous.end, outage.end)
+            merged[-1] = Outage(previous.start, end, previous.lost + outage.lost)
+        else:
+            merged.append(outage)
+    return merged
 
 
 def _events_of_kind(events: Iterable[dict[str, Any]], *kinds: str) -> list[dict[str, Any]]:
