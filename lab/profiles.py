@@ -25,6 +25,8 @@ class Profile(NamedTuple):
     move_gap_seconds: float = 0.0
     # Each flow sees a changed association after a delay of its own, from 0 to this.
     flow_spread_seconds: float = 0.0
+    # One in this many idle HTTP connections ends without a FIN or reset. The simulation has no connections.
+    vanish_every: int = 0
 
 
 PROFILES = {
@@ -35,5 +37,6 @@ PROFILES = {
         write_seconds=1.0,
         move_gap_seconds=1.0,
         flow_spread_seconds=2.0,
+        vanish_every=3,
     ),
 }

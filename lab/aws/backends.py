@@ -41,3 +41,12 @@ def cloudwatch(region: str, account: str) -> Any:
     from moto.cloudwatch.models import cloudwatch_backends
 
     return cloudwatch_backends[account][region]
+
+
+def registries(region: str, account: str) -> list[tuple[Any, str]]:
+    """Return the dictionary and the key under which moto finds the backends of EC2, Auto Scaling and IAM."""
+    from moto.autoscaling.models import autoscaling_backends
+    from moto.ec2.models import ec2_backends
+    from moto.iam.models import iam_backends
+
+    return [(ec2_backends[account], region), (autoscaling_backends[account], region), (iam_backends[account], "aws")]

@@ -83,3 +83,9 @@ class CallLog:
             if self._file:
                 self._file.close()
                 self._file = None
+
+
+def tags_addresses(action: str, parameters: Mapping[str, str]) -> bool:
+    """Return whether a write changes only tags of Elastic IPs, as nodes often do during a partition."""
+    resources = [value for name, value in parameters.items() if name.startswith("ResourceId.")]
+    return action in ("CreateTags", "DeleteTags") and all(each.startswith("eipalloc-") for each in resources)

@@ -23,17 +23,16 @@ from xml.sax.saxutils import escape
 from moto.core.exceptions import ServiceException
 from werkzeug.test import run_wsgi_app
 
-from lab.aws import backends, cloudformation, cloudwatch, guards, iam_limits, quotas, s3, signals, validation
+from lab.aws import backends, cloudformation, cloudwatch, guards, iam_limits, quotas, s3, signals, stale, validation, wire
 from lab.aws.access import OBSERVER
 from lab.aws.authentication import Caller, Denied, Signed, authenticate, parse
 from lab.aws.authorization import Origin, Policies, authorize
-from lab.aws.calls import Call, CallLog, without_secrets
+from lab.aws.calls import Call, CallLog, tags_addresses, without_secrets
 from lab.aws.delayed_visibility import Unseen
 from lab.aws.faults import IMDS, Fault, Faults
 from lab.aws.imds import TOKEN_PATH, Metadata, limit_hops
 from lab.aws.policy import PolicyError
 from lab.aws.settings import ACCOUNT_ID
-from lab.aws.stale import Memory, tags_addresses
 from lab.aws.world import Closed, World
 
 log = logging.getLogger("lab.aws")
@@ -154,12 +153,11 @@ class Gateway:
         self._calls = calls
         self._faults = faults
         self._moto = backends.application()
-        self._memory = Memory(world)
         self._unseen = Unseen(world.settings)
         self._policies = Policies(world.settings)
 
     def reset(self) -> None:
-        for part in (self._memory, self._unseen, self._policies):
+        for part in (self._unseen, self._policies):
             part.clear()
 
     # --- a call -----------------------------------------------------------------------------------------------
@@ -176,9 +174,15 @@ class Gateway:
         except Closed:
             return close_connection(environ)
         self._log(request, caller, reply.outcome)
-        headers = [] if request.environ["REQUEST_METHOD"] == "HEAD" else [("Content-Length", str(len(reply.body)))]
-        start_response(STATUS_LINES[reply.status], [*reply.headers, *headers])
-        return [reply.body]
+        is_indented = request.service in wire.INDENTS and reply.outcome == "ok"
+        body = wire.indented(reply.body, wire.INDENTS[request.service]) if is_indented else reply.body
+        headers = [*reply.headers]
+        if request.service != "ec2" and environ["REQUEST_METHOD"] != "HEAD":  # EC2's responses are chunked
+            headers.append(("Content-Length", str(len(body))))
+        if request.is_observers:  # so that no idle connection delays a measurement
+            headers.append(("Connection", "close"))
+        start_response(STATUS_LINES[reply.status], headers)
+        return [body]
 
     def _caller(self, request: Request) -> tuple[Caller | None, Denied | None]:
         if request.signed is None:
@@ -235,7 +239,7 @@ class Gateway:
 
     def _carry_out(self, request: Request, caller: Caller) -> Reply:
         reading = request.action.startswith(READING) and request.service != "s3"  # which is always up to date
-        key = self._memory.key(request.service, request.parameters, not caller.is_operator) if reading else None
+        lags = request.service in stale.SERVICES
 
         def act() -> Reply:
             self._world.is_dry_run = request.is_dry_run
@@ -244,7 +248,10 @@ class Gateway:
                 if request.is_observers and reading:
                     return self._serve(request)
                 if reading:
-                    return self._unseen.read(lambda: self._serve(request))
+                    with self._world.history.rewound() if lags else contextlib.nullcontext():
+                        return self._unseen.read(lambda: self._serve(request))
+                if lags and not request.is_dry_run:
+                    self._world.history.record()
                 reply = self._serve(request)
                 self._unseen.learn()
                 if request.service == "iam":
@@ -262,17 +269,10 @@ class Gateway:
                 log.exception("%s failed", request.action)
                 return error_reply(request.service, 500, "InternalError", f"{type(error).__name__}: {error}")
 
-        if key is None:
-            if not reading:
-                self._memory.remember()
-            reply: Reply = self._world.call(act)
-            if not reading and reply.outcome == "ok":
-                if tags_addresses(request.action, request.parameters):
-                    self._world.changed_at = time.monotonic()
-                else:
-                    self._world.changed()
-            return reply
-        return self._memory.read(key, lambda: self._world.call(act), caller.is_instance)
+        reply: Reply = self._world.call(act)
+        if not reading and reply.outcome == "ok" and not tags_addresses(request.action, request.parameters):
+            self._world.changed()
+        return reply
 
     def _check(self, request: Request, caller: Caller) -> None:
         if request.service == "ec2":

@@ -121,7 +121,7 @@ def _finish(image: Any, instance_id: str, delay: float) -> None:
     here = world()
     here.hook(here.hooks.image_create, image.id, instance_id)
     here.wait_or_hold(delay, "image_delay")
-    with here.lock:
+    with here.changing():
         if image.state == "pending":
             image.state = "available"
 

@@ -271,7 +271,7 @@ def _boot(instance: Any, delay: float) -> None:
     here.hook(here.hooks.instance_boot, record)
     instance.booted.set()
     here.wait(delay)
-    with here.lock:
+    with here.changing():
         if instance.state == "pending":
             set_state(instance, "running")
     here.changed()
@@ -293,7 +293,7 @@ def _power_off(instance: Any, graceful: bool, terminate: bool, delay: float) -> 
     if terminate:
         _end(instance)
     else:
-        with here.lock:
+        with here.changing():
             if instance.state == "stopping":
                 _stop(instance)
     here.changed()
@@ -306,7 +306,7 @@ def _end(instance: Any) -> None:
         leaving = list(instance.nics.values())
     for eni in leaving:
         here.hook(here.hooks.interface_unplug, eni.id, instance.id)
-    with here.lock:
+    with here.changing():
         for eni in list(instance.nics.values()):
             goes = eni.delete_on_termination
             interfaces.let_go(instance, eni)

@@ -122,7 +122,7 @@ def _plug(eni: Any, attachment_id: str, delay: float) -> None:
     """Tell `attached` when its time has come, and have the link plugged into a host that runs."""
     here = world()
     here.wait(delay)
-    with here.lock:
+    with here.changing():
         instance = eni.instance
         if eni.attachment_id != attachment_id:
             return  # the instance was terminated meanwhile
@@ -172,7 +172,7 @@ def _finish_detach(eni: Any, attachment_id: str, delay: float) -> None:
     if eni.attachment_id != attachment_id:
         return  # the instance was terminated meanwhile
     here.hook(here.hooks.interface_unplug, eni.id, instance.id)
-    with here.lock:
+    with here.changing():
         if eni.attachment_id == attachment_id:
             let_go(instance, eni)
     here.changed()

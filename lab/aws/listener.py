@@ -1,23 +1,36 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Listening sockets, optionally in a named network namespace, each with a threaded WSGI server."""
+"""Listening sockets, optionally in a named network namespace, each with a threaded WSGI server.
+
+As on AWS, a connection stays open after a response, until it has been idle for the setting `idle_seconds`.
+"""
 
 from __future__ import annotations
 
 import contextlib
+import io
+import itertools
+import logging
 import socket
 import ssl
 import threading
-import time
-from collections.abc import Callable
 from typing import Any
 
 from moto.moto_server.werkzeug_app import MotoRequestHandler
 from werkzeug.serving import ThreadedWSGIServer
+from werkzeug.wsgi import get_input_stream
 
+from lab.aws import wire
+from lab.aws.settings import AwsSettings
 from lab.netns import enter
 
+log = logging.getLogger("lab.aws")
+
 HANDSHAKE_TIMEOUT = 10.0
+# A vanished connection is closed this long after its next request, because Terraform's provider has no timeout.
+SILENT_SECONDS = 10.0
+VANISHED_SECONDS = 3600.0  # or after this long without a request
+WITHOUT_BODY = (204, 304)  # HTTP statuses
 
 
 def bound_socket(host: str, port: int, netns: str | None = None) -> socket.socket:
@@ -47,6 +60,52 @@ class _Handler(MotoRequestHandler):
     wbufsize = 1 << 20
     server: Listener
 
+    def handle_one_request(self) -> None:
+        self.connection.settimeout(self.server.settings.idle_seconds)
+        try:
+            self.rfile.peek(1)  # type: ignore[attr-defined]  # it is buffered
+        except TimeoutError:
+            self.close_connection = True
+            if self.server.should_vanish():
+                self._ignore_client()
+            return
+        self.connection.settimeout(None)
+        super().handle_one_request()
+
+    def _ignore_client(self) -> None:
+        """Send neither a FIN nor a response, like a load balancer that has forgotten the connection."""
+        with contextlib.suppress(OSError):
+            self.connection.settimeout(VANISHED_SECONDS)
+            while self.connection.recv(1 << 16):
+                self.connection.settimeout(SILENT_SECONDS)
+
+    def run_wsgi(self) -> None:
+        """Serve one request. Werkzeug's own method always closes the connection."""
+        environ = self.make_environ()
+        environ["wsgi.input"] = io.BytesIO(get_input_stream(environ).read())  # the next request follows the body
+        started: list[Any] = []
+        try:
+            body = b"".join(self.server.app(environ, lambda *each: started.extend(each)))  # type: ignore[arg-type]
+        except ConnectionError:
+            raise
+        except Exception:
+            log.exception("%s %s failed", self.command, environ["PATH_INFO"])
+            self.send_error(500)
+            return
+        self._respond(int(started[0].split()[0]), started[1], body)
+
+    def _respond(self, status: int, headers: list[tuple[str, str]], body: bytes) -> None:
+        self.send_response(status)
+        if self.command == "HEAD" or status in WITHOUT_BODY:
+            body = b""
+        elif self.request_version == "HTTP/1.1" and not any(name.lower() == "content-length" for name, _ in headers):
+            self.send_header("Transfer-Encoding", "chunked")
+            body = wire.chunked(body)
+        for name, value in headers:
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body)
+
     def handle_expect_100(self) -> bool:
         """Send "100 Continue" at once, because the client waits for it."""
         super().handle_expect_100()
@@ -58,7 +117,7 @@ class _Handler(MotoRequestHandler):
 
     def date_time_string(self, timestamp: float | None = None) -> str:
         """The Date header, by the listener's clock."""
-        return super().date_time_string(self.server.now() if timestamp is None else timestamp)
+        return super().date_time_string(self.server.settings.now().timestamp() if timestamp is None else timestamp)
 
     def address_string(self) -> str:
         return str(self.client_address[0])
@@ -67,14 +126,15 @@ class _Handler(MotoRequestHandler):
 class Listener(ThreadedWSGIServer):
     """One listening socket. TLS handshakes are made in the connection's own thread: a silent client blocks no one.
 
-    `now` is the clock of its answers, in seconds since the epoch.
+    `settings` has its clock, and says how idle connections end.
     """
 
     def __init__(
-        self, sock: socket.socket, app: Any, tls: ssl.SSLContext | None, now: Callable[[], float] = time.time
+        self, sock: socket.socket, app: Any, tls: ssl.SSLContext | None, settings: AwsSettings | None = None
     ) -> None:
         host, port = sock.getsockname()[:2]
-        self.now = now
+        self.settings = settings or AwsSettings()
+        self._idle_count = itertools.count()
         super().__init__(host, port, app, _Handler, fd=sock.fileno())
         sock.close()
         self.ssl_context = tls
@@ -84,6 +144,11 @@ class Listener(ThreadedWSGIServer):
             target=self.serve_forever, kwargs={"poll_interval": 0.1}, name=f"lab-aws-{host}:{port}", daemon=True
         )
         self._thread.start()
+
+    def should_vanish(self) -> bool:
+        """Return whether the connection that has just reached the idle limit ends without a FIN."""
+        every = self.settings.vanish_every
+        return every > 0 and next(self._idle_count) % every == 0
 
     def finish_request(self, request: Any, client_address: Any) -> None:
         if self.ssl_context is not None:
@@ -96,6 +161,7 @@ class Listener(ThreadedWSGIServer):
             super().finish_request(request, client_address)
             if self.ssl_context is not None:
                 with contextlib.suppress(OSError, ssl.SSLError):
+                    request.setblocking(False)  # an idle client does not answer the close_notify
                     request.unwrap()
         finally:
             with self._guard:

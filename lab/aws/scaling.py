@@ -140,12 +140,17 @@ def groups_of(ec2: Any) -> dict[str, Group]:
 def keep(group: Group) -> None:
     """Look after a group, until it is deleted."""
     here = world()
-    while groups_of(group.ec2).get(group.name) is group:
+    while _exists(group):
         try:
             _check(group)
         except Exception:
             log.exception("group %s", group.name)
         here.wait(LOOK_EVERY)
+
+
+def _exists(group: Group) -> bool:
+    with world().lock:
+        return groups_of(group.ec2).get(group.name) is group
 
 
 def catch_up(group: Group) -> None:
@@ -162,7 +167,7 @@ def _check(group: Group) -> bool:
 
     def step(dead: set[str]) -> bool:
         before = [(member.instance.id, member.state) for member in group.members]
-        if groups_of(group.ec2).get(group.name) is group:
+        if _exists(group):
             look(group, dead)
         return before != [(member.instance.id, member.state) for member in group.members]
 
@@ -288,6 +293,7 @@ def _why(member: Member) -> str:
 
 def terminate(group: Group, member: Member, cause: str) -> dict[str, Any]:
     """End an instance, also one with termination protection: that "does not protect from ... Auto Scaling" (guide)."""
+    world().history.record()
     instance = member.instance
     end(member.activity, "Cancelled")
     member.state = "Terminating"

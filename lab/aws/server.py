@@ -87,6 +87,7 @@ class Aws:
         with self._world.lock:
             emulation.reset()
             self._metadata.reset()
+            self._world.history.clear()
         self._gateway.reset()
         self.faults.clear()
         self._world.changed()
@@ -113,7 +114,7 @@ class Aws:
     def _listen(self, host: str, port: int, app: Any, tls: ssl.SSLContext | None, netns: str | None) -> tuple[str, int]:
         sock = bound_socket(host, port, netns)
         address = sock.getsockname()
-        self._listeners.append(Listener(sock, app, tls, lambda: self.settings.now().timestamp()))
+        self._listeners.append(Listener(sock, app, tls, self.settings))
         return address[0], address[1]
 
     # --- changing what no call can change back ---------------------------------------------------------------------

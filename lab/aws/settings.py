@@ -40,6 +40,8 @@ class AwsSettings:
     zone: str = "eu-west-1a"  # of subnets that name no zone
     operator_secret: str | None = None  # None: every static key is the operator's, its signature unchecked
     credentials_lifetime: float = 6 * 3600.0  # of the role credentials that IMDS hands out
+    idle_seconds: float | None = 5.0  # after which each service closes an unused connection; None: never
+    vanish_every: int = 0  # one in this many of those connections ends without a FIN or reset; 0: none does
     api_delay: float = 0.0  # before each API call is carried out
     write_delay: float = 0.0  # in addition, before each mutating EC2 call or its dry run
     attach_delay: float = 0.0  # from `attaching` to `attached`
@@ -127,6 +129,7 @@ class AwsSettings:
         self.write_delay = profile.write_seconds
         self.move_gap = profile.move_gap_seconds
         self.flow_spread = profile.flow_spread_seconds
+        self.vanish_every = profile.vanish_every
 
     def now(self) -> datetime:
         """What AWS's clock shows."""

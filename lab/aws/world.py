@@ -8,13 +8,15 @@ import logging
 import math
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from moto.ec2.exceptions import DryRunClientError
 
 from lab.aws.hooks import Hooks
 from lab.aws.settings import AwsSettings
+from lab.aws.stale import History
 
 log = logging.getLogger("lab.aws")
 
@@ -32,8 +34,7 @@ class World:
         self.lock = threading.RLock()
         self.closing = threading.Event()
         self.is_dry_run = False  # of the call that has the lock
-        self.changes = 0  # how often `changed` was called
-        self.changed_at = 0.0  # when it was last called, or an Elastic IP was tagged
+        self.history = History(settings)
         self.on_change: Callable[[], None] = lambda: None
         self._later = threading.local()
         self._threads: set[threading.Thread] = set()
@@ -63,6 +64,13 @@ class World:
             for delay, task in tasks:
                 self._start(delay, task)
 
+    @contextmanager
+    def changing(self) -> Iterator[None]:
+        """Hold the lock for a change that AWS makes by itself. Stale reads show it late, as they do a call's."""
+        with self.lock:
+            self.history.record()
+            yield
+
     def end_dry_run(self) -> None:
         """All that EC2 checks is before this, all that the call changes behind it."""
         if self.is_dry_run:
@@ -80,7 +88,7 @@ class World:
 
         def make() -> None:
             self.wait(delay)
-            with self.lock:
+            with self.changing():
                 change()
             self.changed()
 
@@ -106,8 +114,6 @@ class World:
 
     def changed(self) -> None:
         """Something of the network may look different from now on."""
-        self.changes += 1
-        self.changed_at = time.monotonic()
         self.on_change()
 
     def hook(self, function: Callable[..., Any], *arguments: Any) -> Any:

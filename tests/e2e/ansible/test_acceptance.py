@@ -18,8 +18,7 @@ def failed_stage(data):
 def test_a_run_passes_and_confirms_the_assumptions(tmp_path):
     with user_on_lab("ansible", tmp_path) as (user, _lab):
         assert user.test("ansible") == 0
-        # With lagging reads, the emulator records its state before each write, which can take a second.
-        assert assert_passed(user) <= {"A write takes 0.1 s"}
+        assert assert_passed(user) == set()
 
 
 def test_without_replication_the_run_fails_and_names_the_setting(tmp_path):

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 from lab.aws.calls import Call
 from lab.aws.snapshot import InterfaceRecord
-from lab.aws.stale import tags_addresses
+from lab.aws.calls import tags_addresses
 from lab.lab import Lab, LabSettings
 from lab.pair import Pair
 from lab.services import MOVE_LIMIT
