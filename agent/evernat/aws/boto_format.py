@@ -7,6 +7,7 @@ This lets `watcher.checks.vpc_path` use the same checks in `_evernat_core` as th
 
 from __future__ import annotations
 
+import functools
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -34,6 +35,7 @@ def from_xml(element: Element) -> Any:
     return {_boto_name(_tag_name(child)): from_xml(child) for child in children}
 
 
+@functools.lru_cache(maxsize=512)  # so that thousands of routes share their keys
 def _boto_name(name: str) -> str:
     return BOTO_NAMES.get(name, name[:1].upper() + name[1:])
 

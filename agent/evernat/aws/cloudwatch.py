@@ -39,10 +39,7 @@ def parameters_of(namespace: str, data: Iterable[Datum]) -> dict[str, str]:
 
 
 def put(parameters: Mapping[str, str], region: str, seconds: float) -> None:
-    """Send one request. Raises ApiError.
-
-    Each call uses a new client, because an idle connection does not last a minute and credentials expire.
-    """
+    """Send one request. Raises ApiError."""
     client = session.service_client("monitoring", region)
     try:
         client.ask(parameters, seconds)

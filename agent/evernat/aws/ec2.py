@@ -16,7 +16,7 @@ from xml.etree import ElementTree
 from _evernat_core.api import ApiError
 from _evernat_core.eni_plan import Interface
 from evernat.aws import responses
-from evernat.aws.http_client import HttpClient
+from evernat.aws.http_client import HttpClient, ResponseTooLarge
 from evernat.aws.signature import Credentials, sign
 from evernat.state import api_errors
 
@@ -189,7 +189,10 @@ class Ec2:
         }
         now = self._wall_clock() + self._skew
         signed = sign("POST", self.server.path, "", headers, body, credentials, self.region, self._service, now)
-        response = self.server.request("POST", self.server.path, signed, body, end - time.monotonic())
+        try:
+            response = self.server.request("POST", self.server.path, signed, body, end - time.monotonic())
+        except ResponseTooLarge:
+            raise ResponseTooLarge(parameters["Action"]) from None
         if response.server_time is not None:
             self._measured_skew = response.server_time - self._wall_clock()
         return responses.parse(response), response.server_time

@@ -3,6 +3,9 @@
 """An HTTP(S) client whose timeout covers the whole request: DNS, connect, TLS and the response.
 
 It is used for the AWS APIs, the instance metadata service and event delivery.
+
+AWS closes an idle connection after a few seconds, not always with a FIN. The client therefore checks a connection
+before it reuses it. It never repeats a request, because only the caller can decide whether that is safe.
 """
 
 from __future__ import annotations
@@ -26,7 +29,8 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
 
-MAX_RESPONSE_BYTES = 1 << 20
+MAX_RESPONSE_BYTES = 16 << 20  # about 60,000 routes. The limit protects the instance's memory.
+MAX_IDLE_SECONDS = 2.0  # well below the 5 s after which some AWS endpoints close a connection
 DISCARD_ON_CLOSE = struct.pack("ii", 1, 0)  # struct linger: on, for 0 s
 GATEWAY_ERRORS = (502, 503, 504)  # what a load balancer without a working backend returns
 THROTTLED = b"<Code>RequestLimitExceeded<"  # also has status 503, but applies to all of EC2's addresses
@@ -41,6 +45,14 @@ class Response:
         self.status = status
         self.body = body
         self.server_time = server_time
+
+
+class ResponseTooLarge(ApiError):
+    """A response exceeds MAX_RESPONSE_BYTES. `source` names the server or the call."""
+
+    def __init__(self, source: str) -> None:
+        limit = f"{MAX_RESPONSE_BYTES >> 20} MiB"
+        super().__init__("BadAnswer", f"the response of {source} exceeds this node's limit of {limit}")
 
 
 def call_with_timeout(seconds: float, what: str, call: Callable[[], Result]) -> Result:
@@ -124,7 +136,8 @@ class HttpClient:
             self._connection = self._connect(timeout)
         connection = self._connection
         connection.timeout = timeout
-        if connection.sock is None:
+        if not connection.is_reusable():
+            connection.close()
             connection.connect()
         if self._is_retired:
             connection.close()
@@ -138,14 +151,22 @@ class HttpClient:
             connection.abort()
             connection.close()
             raise
-        answer = response.read(MAX_RESPONSE_BYTES)
-        if not response.isclosed():
-            raise ValueError(f"an answer of more than {MAX_RESPONSE_BYTES} bytes")
+        answer = self._read_body(response)
+        connection.used_at = time.monotonic()
         if response.status in GATEWAY_ERRORS and THROTTLED not in answer:
             connection.close()  # a retry may reach another address
         else:
             resolver.record_response(connection.address)
         return Response(response.status, answer, _http_date(response.getheader("Date")))
+
+    def _read_body(self, response: http.client.HTTPResponse) -> bytes:
+        with contextlib.closing(response):
+            body = response.read(MAX_RESPONSE_BYTES + 1)
+        if len(body) > MAX_RESPONSE_BYTES:
+            raise ResponseTooLarge(self.what)
+        if response.length:  # the bytes that are missing from its Content-Length
+            raise http.client.IncompleteRead(body, response.length)
+        return body
 
     def _connect(self, timeout: float) -> _Connection:
         return (_SecureConnection if self.secure else _Connection)(self.name, self.port, timeout)
@@ -165,10 +186,23 @@ class _Connection(http.client.HTTPConnection):
     """An HTTP connection. It uses no cached address, because nothing would authenticate the server."""
 
     address = ""
+    used_at = 0.0  # when it was opened, or received its last response
 
     def connect(self) -> None:
         self.sock = self._open(float(self.timeout or 0.0))
         self.address = self.sock.getpeername()[0]
+        self.used_at = time.monotonic()
+
+    def is_reusable(self) -> bool:
+        """Return whether the connection was used recently, and the server has neither closed it nor sent data since."""
+        if self.sock is None or time.monotonic() - self.used_at > MAX_IDLE_SECONDS:
+            return False
+        try:
+            self.sock.setblocking(False)
+            self.sock.recv(1)  # unlike select(), this skips the session tickets of TLS
+        except OSError as error:
+            return isinstance(error, (BlockingIOError, ssl.SSLWantReadError))
+        return False
 
     def abort(self) -> None:
         """Only shut the socket down: closing its reader would wait for a thread that is still reading.

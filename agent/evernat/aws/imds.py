@@ -44,7 +44,6 @@ class Metadata:
 
     def credentials(self, timeout: float) -> Credentials:
         end = time.monotonic() + timeout
-        self.server.close()  # the service may have closed a connection that has been idle since the last refresh
         base_path = "/latest/meta-data/iam/security-credentials/"
         role = self._get(base_path, timeout).decode(errors="replace").split("\n")[0].strip()
         if not role:

@@ -45,7 +45,7 @@ def find_problems(
     """Return why clients would lose NAT on this ENI. Raises ApiError.
 
     `peer_ip` and `data_path` are the agent's parameters. A read that IAM denies is skipped, because a cluster without
-    the drift check lacks the permissions. With the same security groups, this takes two calls, or five across subnets.
+    the drift check lacks the permissions. With the same security groups, this takes two calls, or six across subnets.
     The first two are saved if the caller has just read both ENIs and passes them in `known`.
     """
     end = time.monotonic() + timeout
@@ -87,8 +87,9 @@ def _path_problems(reader: vpc.Reader, own: AwsObject, peer: AwsObject, path: Da
 
 
 def _subnet_problems(reader: vpc.Reader, own: AwsObject, peer_subnet: str, clients: Sequence[str]) -> Iterator[Finding]:
-    subnet, in_vpc = own["SubnetId"], {"vpc-id": [own["VpcId"]]}
-    acls, tables = reader.read("DescribeNetworkAcls", in_vpc), reader.read("DescribeRouteTables", in_vpc)
+    subnet = own["SubnetId"]
+    acls = reader.read("DescribeNetworkAcls", {"vpc-id": [own["VpcId"]]})
+    tables = _tables_of(reader, own["VpcId"], [each for each in (subnet, peer_subnet) if each])
     if firewalls.acl_of(subnet, acls) != firewalls.acl_of(peer_subnet, acls):
         yield from (Finding(drift.NETWORK_ACL, gap.text) for gap in firewalls.acl_of_pair(subnet, acls, clients))
     seen = drift.Observed(False, "", "", False, "", (), {}, own["VpcId"], subnet, tables)
@@ -96,6 +97,14 @@ def _subnet_problems(reader: vpc.Reader, own: AwsObject, peer_subnet: str, clien
     if routes.table_of(subnet, tables) != routes.table_of(peer_subnet, tables):
         yield from drift.egress_route_findings(subnet, tables, is_of_site=False)
         yield from vpc.return_route_findings(seen, clients)
+
+
+def _tables_of(reader: vpc.Reader, vpc_id: str, subnets: Sequence[str]) -> list[AwsObject]:
+    """Read only the route tables of these subnets, because a failover may be waiting, and the VPC may have hundreds."""
+    tables = reader.read("DescribeRouteTables", {"vpc-id": [vpc_id], "association.subnet-id": subnets})
+    if not all(routes.table_of(subnet, tables) for subnet in subnets):
+        tables += reader.read("DescribeRouteTables", {"vpc-id": [vpc_id], "association.main": ["true"]})
+    return tables
 
 
 def _groups(interface: AwsObject) -> list[str]:

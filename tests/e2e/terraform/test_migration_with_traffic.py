@@ -14,6 +14,7 @@ from lab import ROOT, nat_instance
 from lab.lab import Delays
 from lab.migration import observe
 from lab.pair import Pair
+from tests.support.e2e.logs import connection_errors
 from tests.support.e2e.migration_manual import Manual
 from tests.support.terraform import migration
 from tests.support.terraform.cluster import RELEASED_WITH_ZONES, cluster_on_lab
@@ -168,6 +169,7 @@ def test_from_one_gateway_through_a_bypass_and_back(tmp_path):
         check_cutover(run.step(), detour, kept)
         check_undisturbed(run.observe(lambda: manual.follow("bypass-finish")), kept)
         assert len(run.elastic_ips()) == 3
+        assert connection_errors(lab) == []
         leave(run, kept)
 
 

@@ -9,6 +9,7 @@ from lab import ROOT
 from lab.lab import LabSettings
 from tests.support.acceptance import inventory
 from tests.support.docs import tutorial
+from tests.support.e2e.logs import connection_errors
 from tests.support.e2e.names import lab_name
 from tests.support.e2e.new_vpc_lab import NewVpcLab
 from tests.support.terraform.cluster import Clients
@@ -36,6 +37,7 @@ def test_the_tutorial_works_and_connections_survive_its_failover(installed, tmp_
                 clients.add("client")
             if "terraform plan" in command:
                 records.update(clients.stop())
+                assert connection_errors(lab) == []
 
         tutorial.follow("terraform", run, str(tmp_path / "variables"), observe)
 

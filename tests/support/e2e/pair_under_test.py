@@ -8,9 +8,8 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from lab.aws.calls import Call
+from lab.aws.calls import Call, tags_addresses
 from lab.aws.snapshot import InterfaceRecord
-from lab.aws.calls import tags_addresses
 from lab.lab import Lab, LabSettings
 from lab.pair import Pair
 from lab.services import MOVE_LIMIT

@@ -37,6 +37,18 @@ def xml(value: Any) -> str:
     return "".join(f"<{name}>{xml(each)}</{name}>" for name, each in pairs)
 
 
+def matches_table(call: dict[str, str], table: dict[str, Any]) -> bool:
+    """Return whether a route table passes the filters of a call."""
+    associations = table.get("associationSet", ())
+    values = {
+        "route-table-id": {table["routeTableId"]},
+        "association.subnet-id": {each.get("subnetId") for each in associations},
+        "association.main": {each.get("main") for each in associations},
+    }
+    given = {*call.values()}
+    return all(values[name] & given for name in values.keys() & given)
+
+
 class StandbyVpc:
     """`own` and `peer` override fields of the two ENIs. `errors` maps an action to its error code."""
 
@@ -65,6 +77,6 @@ class StandbyVpc:
             "securityGroupInfo": named(GROUPS, "groupId"),
             "subnetSet": named(SUBNETS, "subnetId"),
             "networkAclSet": ACLS,
-            "routeTableSet": TABLES,
+            "routeTableSet": [each for each in TABLES if matches_table(call, each)],
         }
         return ElementTree.fromstring(xml({"response": response}))

@@ -74,7 +74,7 @@ class Outcome:
 
 
 class DriftScanner:
-    """Scanner for one service. Each scan uses a new client, as connections and credentials expire between scans."""
+    """Scanner for one service."""
 
     def __init__(
         self,

@@ -119,11 +119,8 @@ def _in_vpc(settings: Settings, reader: vpc.Reader, own: AwsObject, is_traced: b
     if own["SourceDestCheck"] == "true":
         return f"{settings.interface_id} has its source/destination check on"
     in_vpc = {"vpc-id": [own["VpcId"]]}
-    targets = {
-        routes.default_route_target(table.get("Routes") or ())
-        for table in reader.read("DescribeRouteTables", in_vpc)
-        if table["RouteTableId"] in (settings.route_tables or ())
-    }
+    tables = reader.read("DescribeRouteTables", {"route-table-id": settings.route_tables or ()})
+    targets = {routes.default_route_target(table.get("Routes") or ()) for table in tables}
     if targets and not targets & {settings.interface_id, settings.peer_interface_id}:
         return "no client route leads to the cluster"
     groups = reader.read("DescribeSecurityGroups", {"group-id": [each["GroupId"] for each in own.get("Groups") or ()]})

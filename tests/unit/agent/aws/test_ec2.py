@@ -571,6 +571,13 @@ def test_a_server_that_breaks_off(reply: bytes, code: str) -> None:
     server.close()
 
 
+def test_a_response_may_end_with_its_connection() -> None:
+    """A simple webhook sends no Content-Length."""
+    server = LoopbackServer(lambda peer: (peer.recv(1000), peer.sendall(b"HTTP/1.0 200 OK\r\n\r\nok")))
+    assert get(server, 60.0).body == b"ok"
+    server.close()
+
+
 def test_a_closed_port_is_a_connection_error() -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
@@ -586,7 +593,8 @@ def keep_alive(peer: socket.socket) -> None:
 
 
 @pytest.mark.parametrize("early", [False, True])
-def test_one_connection_serves_several_calls(early: bool) -> None:
+def test_one_connection_serves_several_calls(early: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("evernat.aws.http_client.time.monotonic", lambda: 0.0)  # a busy machine adds no idle time
     server = LoopbackServer(keep_alive)
     http = HttpClient(server.url, "the test")
     if early:

@@ -56,7 +56,7 @@ def test_only_two_attempts_stay_open(hanging):
 
 def test_a_canceled_request_is_not_sent_once_its_connection_opens():
     client = HttpClient("http://127.0.0.1:9", "the server")
-    connection = Mock(sock=None, connect=client.retire)
+    connection = Mock(is_reusable=lambda: False, connect=client.retire)
     client._connect = lambda timeout: connection
     with pytest.raises(ApiError, match="canceled"):
         client.request("POST", "/", {}, b"", 60)

@@ -43,7 +43,7 @@ class Wire:
 @given(broken(PLAIN, CHUNKED, MOVED))
 def test_an_answer_is_read_or_refused(text: bytes) -> None:
     connection = http_client._Connection("ec2.test")
-    connection.sock = Wire(text)  # type: ignore[assignment]
+    connection.connect = partial(setattr, connection, "sock", Wire(text))
     server = HttpClient("http://ec2.test", "EC2")
     server._connection = connection
     assert isinstance(outcome(ApiError, lambda: server.request("GET", "/", {}, b"", 30.0)), (Response, ApiError))
@@ -82,7 +82,8 @@ def test_a_connection_that_has_failed_is_broken_off_and_not_used_again(
 def test_a_connection_that_is_kept_has_the_time_of_each_request() -> None:
     """Not the three seconds in which it was to be opened."""
     server = HttpClient("http://127.0.0.1:9", "the server")
-    kept = server._connection = Mock(timeout=3.0, **{"getresponse.return_value.getheader.return_value": None})
+    response = Mock(length=0, read=lambda size: b"", getheader=lambda name: None)
+    kept = server._connection = Mock(timeout=3.0, getresponse=lambda: response)
     server.request("GET", "/", {}, b"", 30.0)
     assert (kept.timeout, kept.sock.settimeout.call_args.args) == (30.0, (30.0,))
 

@@ -31,10 +31,17 @@ def reason(vpc: Any) -> str:
     return why_unfit(vpc, ENI, OWN_IP, MAC, 20.0, peer_ip=PEER_IP, data_path=None)
 
 
-@pytest.mark.parametrize(("own", "calls"), [({}, 2), ({"subnetId": "subnet-b"}, 5)])
+@pytest.mark.parametrize(("own", "calls"), [({}, 2), ({"subnetId": "subnet-b"}, 6)])
 def test_a_healthy_interface_is_fit(own: dict[str, Any], calls: int) -> None:
     vpc = StandbyVpc(own)
     assert (reason(vpc), len(vpc.calls)) == ("", calls)
+
+
+def test_a_subnet_without_its_own_route_table_is_checked_with_the_main_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    main = {"routeTableId": "rtb-main", "associationSet": [{"main": "true"}]}
+    peers = {"routeTableId": "rtb-a", "associationSet": [{"subnetId": "subnet-a"}]}
+    monkeypatch.setattr("tests.support.node.standby_vpc.TABLES", [main, peers])
+    assert "rtb-main, the route table of" in reason(StandbyVpc({"subnetId": "subnet-b"}))
 
 
 def test_an_additional_security_group_blocks_nothing() -> None:
