@@ -84,7 +84,11 @@ class Cloud:
 
     @calling("EC2")
     def disassociate(self, association_id: str) -> None:
-        self._ec2.ask({"Action": "DisassociateAddress", "AssociationId": association_id}, API_TIMEOUT_SECONDS)
+        try:
+            self._ec2.ask({"Action": "DisassociateAddress", "AssociationId": association_id}, API_TIMEOUT_SECONDS)
+        except ApiError as error:
+            if error.code != "InvalidAssociationID.NotFound":  # a stale read has shown an association that has ended
+                raise
 
     @calling("EC2")
     def replace_route(self, route: Route, interface_id: str) -> None:

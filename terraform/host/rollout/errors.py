@@ -5,13 +5,14 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from http.client import HTTPException
 from urllib.error import HTTPError
 
-from _evernat_core.api import ApiError
+from _evernat_core.api import ApiError, MonotonicClock
 
 FORBIDDEN = 403
+RETRY_PAUSES = (1.0, 3.0, 9.0)  # seconds
 
 
 class ServiceError(OSError):
@@ -39,6 +40,19 @@ def calling(service: str) -> Iterator[None]:
 def is_transient(error: Exception) -> bool:
     """Return whether an error says nothing about the configuration or the instance."""
     return isinstance(error, ServiceError) and error.is_transient
+
+
+def with_retries(call: Callable[[], object]) -> None:
+    """Repeat a call after transient errors. This is for calls that no later round would repeat."""
+    for pause in RETRY_PAUSES:
+        try:
+            call()
+            return
+        except ServiceError as error:
+            if not error.is_transient:
+                raise
+        MonotonicClock().sleep(pause)
+    call()
 
 
 class RoundErrors:

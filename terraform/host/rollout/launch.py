@@ -55,6 +55,8 @@ def would_launch_the_same(instance: Instance, group: Json) -> bool:
     wanted = policy.get("LaunchTemplateSpecification") or group.get("LaunchTemplate") or {}
     types = [override.get("InstanceType") for override in policy.get("Overrides") or ()]
     members = [member for member in group.get("Instances") or () if member["InstanceId"] == instance.id]
-    current = (members[0].get("LaunchTemplate") or {}) if members else {}
+    if not members:  # a stale response must not get a new instance terminated
+        return True
+    current = members[0].get("LaunchTemplate") or {}
     is_same_template = all(current.get(key) == wanted.get(key) for key in ("LaunchTemplateId", "Version"))
     return is_same_template and (not types or instance.type in types)

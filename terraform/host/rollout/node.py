@@ -137,6 +137,14 @@ class Node:
     def save_report(self, report: Report) -> None:
         write_atomically(STATE_DIR / "report.json", dump(report))
 
+    def load_checkpoint(self) -> str:
+        """Return the digest of the target whose playbook has succeeded in an unfinished step, or ""."""
+        file = STATE_DIR / "checkpoint"
+        return file.read_text() if file.exists() else ""
+
+    def save_checkpoint(self, digest: str) -> None:
+        write_atomically(STATE_DIR / "checkpoint", digest.encode())
+
     def earlier_variables(self) -> Json | None:
         """Return what an earlier version of this program has applied, if this version has not run yet."""
         if (STATE_DIR / "report.json").exists() or not APPLIED_INVENTORY_FILE.with_name("hosts.json").exists():

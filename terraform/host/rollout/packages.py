@@ -22,11 +22,12 @@ import tempfile
 from io import BytesIO
 from pathlib import Path
 
-from bucket import Bucket
+from bucket import Answer, Bucket
 
 from _evernat_core import apt_sources
 from _evernat_core.apt import APT_GET, Apt, PackageError
 from rollout.commands import CommandError, output_of, run
+from rollout.errors import calling, with_retries
 
 APT = [*APT_GET, "-o", "DPkg::Lock::Timeout=300"]
 APT_UPDATE = [*APT, "-o", "APT::Update::Error-Mode=any", "-o", "Acquire::http::Timeout=15", "update"]
@@ -55,7 +56,7 @@ class Packages:
         except CommandError:
             if _has_essential_sources():
                 print("An apt source has failed. Continuing with the others.")
-            elif saved := self._bucket.get(self._mirror_key):
+            elif saved := self._get_mirror():
                 print("Debian's mirrors cannot be reached. Using the packages in the bucket.")
                 os.environ["APT_CONFIG"] = str(unpack_mirror(saved.body, FALLBACK_MIRROR_DIR, Path("/"), _suites()))
                 run(*APT_UPDATE)
@@ -82,7 +83,15 @@ class Packages:
             _download(names, mirror)
             with tarfile.open(archive, "w:gz", compresslevel=1) as packed:
                 packed.add(mirror, ".")
-            self._bucket.put(self._mirror_key, archive.read_bytes())
+            with_retries(lambda: self._put_mirror(archive))
+
+    @calling("S3")
+    def _get_mirror(self) -> Answer | None:
+        return self._bucket.get(self._mirror_key)
+
+    @calling("S3")
+    def _put_mirror(self, archive: Path) -> None:
+        self._bucket.put(self._mirror_key, archive.read_bytes())
 
 
 def unpack_mirror(archive: bytes, folder: Path, root: Path, suites: list[str]) -> Path:

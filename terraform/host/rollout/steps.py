@@ -8,7 +8,6 @@ A step that fails raises CommandError, OSError or ValueError.
 
 from __future__ import annotations
 
-import contextlib
 import time
 from collections.abc import Collection
 
@@ -17,7 +16,7 @@ from rollout import cutover, layout, readiness
 from rollout.cloud import Cloud
 from rollout.commands import CommandError
 from rollout.decisions import Step
-from rollout.errors import ServiceError
+from rollout.errors import ServiceError, with_retries
 from rollout.model import CHECKED, PREPARED, Json, Report, Target
 from rollout.node import Node
 from rollout.packages import Packages
@@ -52,8 +51,10 @@ class Steps:
 
     def _join(self, target: Target) -> None:
         self._install(target)
-        with contextlib.suppress(CommandError, ServiceError):  # a working instance matters more
-            self._free_misplaced_addresses(target)
+        try:
+            with_retries(lambda: self._free_misplaced_addresses(target))
+        except (CommandError, ServiceError) as error:  # a working instance matters more
+            print(f"An Elastic IP of a removed zone may remain on this instance: {error}", flush=True)
         self._apply(target)
         self._packages.end_fallback()
         self._node.allow_serving_alone()
@@ -83,7 +84,10 @@ class Steps:
         self._record(target)
 
     def _apply(self, target: Target) -> None:
-        self._configure(target)
+        """Apply a configuration. If a call after the playbook fails, the next attempt resumes with that call."""
+        if self._node.load_checkpoint() != target.digest:
+            self._configure(target)
+            self._node.save_checkpoint(target.digest)
         before = self._report.layout
         if before not in ([], target.layout):
             readdressed = layout.readdressed(before, target.layout)
@@ -153,6 +157,7 @@ class Steps:
     def _begin_change(self) -> None:
         """Record that the instance matches no target, in case the change is interrupted, and suspend failback."""
         change_marker.begin()
+        self._node.save_checkpoint("")
         self._report.digest = ""
         self._node.save_report(self._report)
 
@@ -164,4 +169,5 @@ class Steps:
         report.applied, report.digest, report.layout = target.config.revision, target.digest, target.layout
         report.stage, report.stage_of, report.collection = 0, "", target.config.collection_version
         self._node.record_applied(target.variables)
+        self._node.save_checkpoint("")
         change_marker.end()

@@ -77,7 +77,7 @@ def _must_read_subnets(config: Config, vpc: Vpc) -> bool:
     served = {*clients.route_table_ids(config.variables), *(table for table in targets if targets[table] in own)}
     known = {subnet["SubnetId"] for subnet in vpc.subnets}
     return any(
-        association.get("Main") or association.get("SubnetId") not in {None, *known}
+        association.get("Main") == "true" or association.get("SubnetId") not in {None, *known}
         for table in vpc.tables
         if table["RouteTableId"] in served
         for association in table.get("Associations") or ()

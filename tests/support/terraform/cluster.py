@@ -10,6 +10,7 @@ import time
 from contextlib import ExitStack, contextmanager
 
 from lab import released
+from lab.aws import AwsSettings
 from lab.cluster import wait_for
 from lab.hosts import image
 from lab.lab import Lab, LabError, LabSettings
@@ -128,6 +129,8 @@ class Cluster(PairUnderTest):
 
     def use_module(self, commit=None):
         """Put a released version of the module in place, or by default this checkout's."""
+        # The rollouts of 0.7.0 and earlier stall on a closed connection. An upgrade from them gets no such help.
+        self.lab.aws.settings.idle_seconds = None if commit else AwsSettings.idle_seconds
         root = self.tofu.folder.parent
         for part in MODULE_DIRECTORIES:
             shutil.rmtree(root / part, ignore_errors=True)

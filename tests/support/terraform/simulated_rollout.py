@@ -282,7 +282,7 @@ class World:
         self.lifecycle = states.get(action, self.lifecycle)
         return {
             "AutoScalingInstances": [{"AutoScalingGroupName": "group", "LifecycleState": self.lifecycle}],
-            "AutoScalingGroups": [{"LaunchTemplate": {"Version": "2"}}],
+            "AutoScalingGroups": [{"LaunchTemplate": {"Version": "2"}, "Instances": [{"InstanceId": "i-1"}]}],
         }
 
     def _stack(self, name: str) -> list[dict[str, str]]:

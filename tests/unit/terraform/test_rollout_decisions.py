@@ -454,6 +454,7 @@ def test_an_instance_of_the_groups_current_template_is_not_replaced_in_a_loop(ve
         "Instances": [{"InstanceId": "i-1", "LaunchTemplate": {"LaunchTemplateId": "lt-1", "Version": "2"}}],
     }
     assert launch.would_launch_the_same(SMALL, group) is expected
+    assert launch.would_launch_the_same(SMALL, {**group, "Instances": []}), "a stale read would terminate the instance"
 
 
 # --- data

@@ -12,7 +12,7 @@ import pytest
 
 from evernat.state import cutover
 from lab import ROOT
-from tests.support.terraform.simulated_rollout import HOOK_SECONDS, World
+from tests.support.terraform.simulated_rollout import HOOK_SECONDS, TimeIsUp, World
 
 Scenario = Callable[[World], None]
 Prepare = Callable[[Scenario], World]
@@ -270,6 +270,16 @@ def test_a_nat64_route_to_the_standby_is_repaired_and_a_new_block_is_served(prep
     assert (world.ipv6_clients, management_calls(world)) == (world.ipv6_cidrs, set())
 
 
+def test_known_subnets_are_not_read_again(prepare: Prepare) -> None:
+    world = prepare(settled)
+    world.subnets["10.0.200.0/24"] = "rtb-a"
+    world.run(1800, until_outcome=False)
+    world.calls = []
+    world.run(until_outcome=False)
+    assert "EC2: DescribeRouteTables" in world.calls
+    assert "EC2: DescribeSubnets" not in world.calls
+
+
 def test_a_cutover_includes_the_nat64_routes(prepare: Prepare) -> None:
     world = prepare(lambda _world: None)
     world.has_nat64, world.nat64_routes = True, dict.fromkeys(world.routes, "eni-other")
@@ -292,6 +302,47 @@ def test_one_error_changes_no_result(prepare: Prepare, scenario: Scenario) -> No
         world.fails = lambda number, _name, failing=failing: number == failing
         world.run()
         assert result(world) == result(expected), f"call {failing}, {name}"
+        assert len(world.pending_at_configure) == len(expected.pending_at_configure), f"call {failing}, {name}"
+
+
+@pytest.mark.parametrize("code", ["ConnectionError", "Throttling", "UnauthorizedOperation"])
+@pytest.mark.parametrize("is_restarted", [False, True])
+def test_a_failed_call_does_not_repeat_the_playbook_before_it(prepare: Prepare, code: str, is_restarted: bool) -> None:
+    expected = prepare(new_address)
+    expected.run()
+    world = prepare(new_address)
+    playbooks = len(expected.pending_at_configure)
+    failed = []
+
+    def fails(_number: int, name: str) -> bool:
+        if name != "EC2: DescribeAddresses" or len(world.pending_at_configure) < playbooks or failed:
+            return False
+        failed.append(name)
+        if is_restarted:
+            raise TimeIsUp
+        return True
+
+    world.fails, world.error_code = fails, code
+    world.run()
+    world.run()
+    assert (world.outcome, len(failed), len(world.pending_at_configure)) == ("ready", 1, playbooks)
+
+
+def test_a_new_instance_frees_a_leftover_address_despite_one_error(prepare: Prepare) -> None:
+    world = prepare(creation)
+    world.holders["eipalloc-old"] = "eni-a"
+    world.fails = lambda _number, name: name == "EC2: DisassociateAddress" and world.calls.count(name) == 1
+    world.run()
+    assert (world.outcome, world.holders["eipalloc-old"]) == ("ready", "")
+
+
+def test_an_association_that_only_a_stale_read_shows_fails_no_change(prepare: Prepare) -> None:
+    world = prepare(new_address)
+    world.holders["eipalloc-old"] = "eni-a"
+    world.fails = lambda _number, name: name == "EC2: DisassociateAddress"
+    world.error_code = "InvalidAssociationID.NotFound"
+    world.run()
+    assert (world.outcome, world.calls.count("EC2: DisassociateAddress")) == ("ready", 1)
 
 
 @pytest.mark.parametrize("scenario", SCENARIOS)

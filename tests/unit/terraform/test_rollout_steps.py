@@ -8,7 +8,7 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
-from rollout import steps
+from rollout import packages, steps
 from rollout.commands import CommandError
 from rollout.decisions import Step
 from rollout.model import Report
@@ -48,3 +48,13 @@ def test_the_role_takes_over_the_files_that_leave_the_eni_unmanaged() -> None:
     for text, name in zip(UNMANAGED_ENI_FILES.values(), ("05-evernat.network", "cloud.cfg"), strict=True):
         template = (role / f"templates/other_tools/{name}.j2").read_text()
         assert {*text.format(mac="{{ __router_macs | join(' ') }}").splitlines()} <= {*template.splitlines()}
+
+
+def test_the_packages_are_saved_despite_one_throttled_request(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    for name, stand_in in {"_installed": set, "run": Mock(), "_copy_indexes": Path.mkdir, "_download": Mock()}.items():
+        monkeypatch.setattr(packages, name, stand_in)
+    monkeypatch.setattr("time.sleep", Mock())
+    (tmp_path / "image.json").write_text("[]")
+    bucket = Mock(**{"put.side_effect": [OSError("S3 answered 503"), None]})
+    packages.Packages(bucket, tmp_path, "ami-1").save_mirror("digest")
+    assert bucket.put.call_count == 2
