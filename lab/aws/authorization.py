@@ -637,6 +637,7 @@ FINDERS: dict[str, Callable[[Parameters, Any], Iterable[Resource]]] = {
     "UpdateSecurityGroupRuleDescriptionsEgress": _GROUP,
     "DeleteSecurityGroup": _GROUP,
     "DeleteSubnet": _named(("SubnetId", subnet)),
+    "DeleteVpcEndpoints": _named(("VpcEndpointId", _plain("vpc-endpoint", "ec2:vpceid"))),
     "DeleteVpc": _named(("VpcId", vpc)),
     "CreateTags": _tagged,
     "DeleteTags": _tagged,

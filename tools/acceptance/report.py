@@ -19,6 +19,7 @@ OTHER_CLUSTERS = {
     "Packets flow during a detach": "Needs `trial` on a floating ENI",
     "A detach from a hung instance completes": "Needs `trial` with the fault `hang` on a floating ENI",
     "The router `fe80:ec2::1` responds to a link without a global address": "Needs a cluster with NAT64",
+    "A wait condition handle's physical ID is its whole URL": "Holds if the stage Deploy passes with Terraform",
 }
 # The keys of `evernat measure` for the duration of each kind of write.
 WRITES = {"tag": "CreateTags", "call": "AssociateAddress", "release": "DisassociateAddress", "route": "ReplaceRoute"}

@@ -12,11 +12,12 @@ from __future__ import annotations
 import os
 import threading
 import time
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
-from _evernat_core.api import ApiError
+from _evernat_core.api import ApiError, MonotonicClock, retry_api_call
 from evernat.aws import session
 from evernat.aws.imds import Metadata, find_instance_id
+from evernat.aws.responses import STALE_SECONDS
 from evernat.lifecycle import spot
 from evernat.pacemaker import saved_cib
 from evernat.pacemaker.commands import is_idle, sees_others
@@ -26,9 +27,10 @@ from evernat.util.log import Log
 from evernat.util.process import run
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Callable, Mapping, Sequence
     from xml.etree.ElementTree import Element
 
+Result = TypeVar("Result")
 
 STANDBY, IN_SERVICE = "Standby", "InService"  # Auto Scaling lifecycle states
 # A launch lifecycle hook holds an instance in these states for some minutes after its launch or ExitStandby.
@@ -37,10 +39,8 @@ AWS_STOP_EVENTS = {"instance-stop", "instance-retirement"}  # scheduled events w
 POWER_OFF_TARGETS = {"poweroff.target", "halt.target"}  # systemd targets; a reboot uses another one
 LIST_JOBS_COMMAND = ["systemctl", "list-jobs", "--plain", "--no-legend"]
 # Time limit for the AWS calls at shutdown, which run while the cluster stops.
-STOP_SECONDS = 6.0
-# Time to wait at shutdown for EC2 to report a stop or termination. If the instance's state is still `running` after
-# that, the shutdown came from its own OS.
-RUNNING_SECONDS = 3.0
+STOP_SECONDS = STALE_SECONDS + 10.0
+SPOT_CHECKS = 3  # attempts at shutdown to read whether this is a Spot Instance
 POLL_INTERVAL = 0.5  # seconds
 CALL_SECONDS = 5.0  # timeout of one call
 RETRY_SECONDS = 5.0, 300.0  # initial and maximum delay between retries of the calls at boot
@@ -80,12 +80,7 @@ def main(arguments: Sequence[str]) -> int:
     log = Log("evernat-group", os.environ)
     if list(arguments) == ["stop"]:
         services = saved_cib.read()
-        # These Spot Instances cannot be stopped: powering one off terminates it.
-        if (
-            services
-            and POWER_OFF_TARGETS & {*run(LIST_JOBS_COMMAND, CALL_SECONDS).stdout.split()}
-            and not spot.is_spot(Metadata())
-        ):
+        if services and POWER_OFF_TARGETS & {*run(LIST_JOBS_COMMAND, CALL_SECONDS).stdout.split()} and _can_stop():
             stop(Aws(services[0]), log)
         return 0
     while not (services := saved_cib.read()):  # a new node whose cluster is still being configured
@@ -97,25 +92,54 @@ def main(arguments: Sequence[str]) -> int:
     return 0
 
 
+def _can_stop() -> bool:
+    """Return False for a Spot Instance, because powering it off terminates it."""
+    for _attempt in range(SPOT_CHECKS):
+        if (is_spot := spot.is_spot(Metadata())) is not None:
+            return not is_spot
+        time.sleep(POLL_INTERVAL)
+    return True
+
+
 def stop(aws: Aws, log: Log) -> None:
     """Enter Standby, unless the instance is to be replaced (see `should_keep`)."""
     deadline = Deadline(STOP_SECONDS, time.monotonic)
     try:
-        group, _state = aws.membership(deadline.left())
-        if not group:
+        group, _state = _with_retries(aws.membership, deadline)
+        if not group or not should_keep(*_shutdown_status(aws, deadline)):
             return
-        state, events = aws.status(deadline.left())
-        while state == "running" and deadline.spent() < RUNNING_SECONDS:
-            time.sleep(POLL_INTERVAL)
-            state, events = aws.status(deadline.left())
-        if not should_keep(state, events):
-            return
-        aws.enter_standby(group, deadline.left())
+        _enter_standby(aws, group, deadline)
     except ApiError as error:
         reason = f"AWS will replace this instance, because it could not enter Auto Scaling Standby: {error}"
         log("warning", action="stop", reason=reason)
         return
     log("notice", action="stop", group=group, reason="an operator stopped this instance, so AWS won't replace it")
+
+
+def _shutdown_status(aws: Aws, deadline: Deadline) -> tuple[str, set[str]]:
+    """Wait for EC2 to report a stop or termination. If it does not, the shutdown came from the instance's own OS."""
+    while True:
+        may_be_stale = deadline.spent() < STALE_SECONDS
+        state, events = _with_retries(aws.status, deadline)
+        if state != "running" or not may_be_stale:
+            return state, events
+        time.sleep(POLL_INTERVAL)
+
+
+def _enter_standby(aws: Aws, group: str, deadline: Deadline) -> None:
+    try:
+        _with_retries(lambda seconds: aws.enter_standby(group, seconds), deadline)
+    except ApiError as error:
+        # The call is also refused if the operator, or an attempt whose response was lost, has already made it.
+        if error.code != "ValidationError" or not _with_retries(aws.membership, deadline)[1].endswith(STANDBY):
+            raise
+
+
+def _with_retries(call: Callable[[float], Result], deadline: Deadline) -> Result:
+    """Repeat a throttled or unanswered call. `call` receives the timeout of one attempt."""
+    return retry_api_call(
+        lambda: call(min(CALL_SECONDS, deadline.left())), MonotonicClock(), deadline.at, lambda _times: POLL_INTERVAL
+    )
 
 
 def should_keep(state: str, events: set[str]) -> bool:

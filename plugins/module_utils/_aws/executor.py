@@ -29,7 +29,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api impo
 AwsResponse = Mapping[str, Any]  # a boto3 response
 RETRY_INTERVAL_SECONDS = 2.0
 ACCESS_DENIED_CODES = (UNAUTHORIZED_CODE, "AccessDenied", "AccessDeniedException")
-ANY_ERROR = "*"  # tolerates every error, but those of `awaits` only once the time is up
+ANY_ERROR = "*"  # tolerates every error, even a denial
 # Eventual-consistency errors about a resource that was just created. A new instance profile takes longest to reach EC2.
 NOT_YET_VISIBLE = re.compile(r"\.NotFound|\.Unknown\b|does not exist|NoSuchEntity|instance profile", re.IGNORECASE)
 # These operations accept a ClientToken, which makes a retry after a lost response safe.
@@ -45,7 +45,7 @@ class Step(NamedTuple):
     parameters: Mapping[str, Any]
     # The next two fields hold glob patterns for an error code or for "code: message".
     tolerates: Sequence[str] = ()  # errors returned as a response: {"code": code, "refused": message}
-    awaits: Sequence[str] = ()  # transient errors, which are retried
+    awaits: Sequence[str] = ()  # transient errors, which are retried, and tolerated only once the time is up
     until: Optional[Callable[[AwsResponse], bool]] = None  # repeat the call until its response passes this test
     # Describes `until` for the error "Timed out waiting for ...". If empty, a timeout returns the last response.
     waits_for: str = ""
@@ -194,10 +194,10 @@ def _is_tolerated(step: Step, error: ApiError) -> bool:
 
 
 def _is_transient(step: Step, error: ApiError) -> bool:
-    """Return whether the call is worth repeating. A step that tolerates any error waits only for those it names."""
-    if ANY_ERROR in step.tolerates:
+    """Return whether the call is worth repeating. A tolerated error is, only if the step also awaits it."""
+    if _is_tolerated(step, error):
         return _matches(step.awaits, error)
-    if _is_tolerated(step, error) or _is_denied(error):
+    if _is_denied(error):
         return False
     return _matches(step.awaits, error) or bool(NOT_YET_VISIBLE.search(str(error)))
 

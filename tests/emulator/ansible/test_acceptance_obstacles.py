@@ -146,8 +146,13 @@ def test_the_cleanup_removes_what_guardduty_adds_and_names_another_blocker(accou
     tags = [{"ResourceType": "security-group", "Tags": [{"Key": "GuardDutyManaged", "Value": "true"}]}]
     ec2.create_security_group(GroupName="GuardDutyManaged", Description="-", VpcId=vpc, TagSpecifications=tags)
     scanner = ec2.create_security_group(GroupName="scanner", Description="-", VpcId=vpc)["GroupId"]
+    tags = [{**tags[0], "ResourceType": "vpc-endpoint"}]
+    service = "com.amazonaws.eu-west-1.guardduty-data"
+    ec2.create_vpc_endpoint(VpcId=vpc, ServiceName=service, VpcEndpointType="Interface", TagSpecifications=tags)
+    keys = (account.user.environment[f"AWS_{name}"] for name in ("ACCESS_KEY_ID", "SECRET_ACCESS_KEY", "SESSION_TOKEN"))
+    with_shipped_policies = Account(boto3.Session(*keys, region_name="eu-west-1"))
 
-    failure, blocker = cleanup.remove_all(own, NAME)
+    failure, blocker = cleanup.remove_all(with_shipped_policies, NAME)
 
     assert failure.startswith(f"VPC {vpc}: ")
     assert blocker.startswith(f"security group {scanner} (scanner) does not belong to the run")

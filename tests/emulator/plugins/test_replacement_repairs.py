@@ -15,7 +15,7 @@ import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws import executor
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import instances_in, primary_interface
 
-from lab.aws import Aws
+from lab.aws import Aws, Fault
 from lab.aws.settings import AwsSettings
 from lab.hosts.wait import wait_until
 from tests.support.snapshots.baselines import shared_interface
@@ -228,3 +228,13 @@ def test_a_customer_managed_key_is_reported_until_a_replacement_has_worked(accou
     terminate(account)
     site(account, "wait for the replacement")
     assert [each.split()[0] for each in warnings(account)] == ["nat-a"]
+
+
+@pytest.mark.parametrize("fault", [{"kind": "error", "code": "ValidationError", "count": 5}, {"kind": "drop-after"}])
+def test_an_instance_joins_a_group_that_refuses_it_at_first(account: Account, fault: dict[str, Any]) -> None:
+    """The service-linked role of an account's first group is new."""
+    ids = [host(account)["InstanceId"]]
+    account.scaling.detach_instances(**GROUP, InstanceIds=ids, ShouldDecrementDesiredCapacity=True)
+    account.aws.faults.add(Fault(action="AttachInstances", **fault))
+    assert not replacement(account).get("warnings")
+    assert [each["InstanceId"] for each in group(account)["Instances"]] == ids

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import json
+import re
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -16,12 +17,14 @@ import pytest
 from _evernat_core.api import ApiError
 from _evernat_core.eni_move import MoveError
 from evernat.aws import imds, session
+from evernat.aws.responses import STALE_SECONDS
 from evernat.kernel import netconfig
 from evernat.kernel.netlink import Netlink
 from evernat.lifecycle import attach, autoscaling, spot
 from evernat.pacemaker import saved_cib
 from evernat.util.deadline import Deadline
 from evernat.util.log import Log
+from tests.support.import_paths import ROOT
 from tests.support.node.fixtures import Recorder
 from tests.support.node.recorded import RECORDED
 from tests.support.plugins.ec2_model import ATTACH, ENI, Model
@@ -213,6 +216,9 @@ NO_ANSWER = ApiError("Timeout", "no answer in time")
         ([("stopping", {"instance-retirement"})], []),
         ([("stopping", {"instance-reboot"})], ["enter nat-a"]),
         ([NO_ANSWER], []),
+        ([NO_ANSWER, STOPPED], ["enter nat-a"]),
+        ([NO_ANSWER, RUNNING], ["enter nat-a"]),
+        ([*[RUNNING] * int(STALE_SECONDS / autoscaling.POLL_INTERVAL), TERMINATED], []),
     ],
 )
 def test_only_a_host_that_a_person_stops_enters_standby(
@@ -225,6 +231,30 @@ def test_only_a_host_that_a_person_stops_enters_standby(
     assert aws.at <= (0 if seen in ([STOPPED], [TERMINATED]) else autoscaling.STOP_SECONDS)
     assert bool(log.lines) == (bool(moves) or seen == [NO_ANSWER])
     assert all(("won't replace" if moves else "will replace") in fields["reason"] for _level, fields in log.lines)
+
+
+@pytest.mark.parametrize("call", ["membership", "status", "enter_standby"])
+def test_one_throttled_call_gets_no_stopped_instance_replaced(call: str, log: Recorder) -> None:
+    results = {"membership": ("nat-a", "InService"), "status": STOPPED, "enter_standby": None}
+    aws = Mock(**{f"{name}.return_value": result for name, result in results.items()})
+    getattr(aws, call).side_effect = [ApiError("Throttling"), results[call]]
+    autoscaling.stop(aws, log)
+    assert "won't replace" in log.last()["reason"]
+
+
+@pytest.mark.parametrize(("state", "text"), [("EnteringStandby", "won't replace"), ("Terminating", "will replace")])
+def test_a_refusal_after_a_lost_response_is_read_back(state: str, text: str, log: Recorder) -> None:
+    aws = Mock(**{"status.return_value": STOPPED})
+    aws.membership.side_effect = [("nat-a", "InService"), ("nat-a", state)]
+    aws.enter_standby.side_effect = [NO_ANSWER, ApiError("ValidationError")]
+    autoscaling.stop(aws, log)
+    assert text in log.last()["reason"]
+
+
+def test_systemd_waits_for_the_calls_at_shutdown() -> None:
+    [limit] = re.findall(r"TimeoutStopSec=(\d+)s", (ROOT / "roles/cluster/templates/group.service.j2").read_text())
+    spot_checks = autoscaling.SPOT_CHECKS * (spot.CALL_SECONDS + autoscaling.POLL_INTERVAL)
+    assert int(limit) > autoscaling.CALL_SECONDS + spot_checks + autoscaling.STOP_SECONDS
 
 
 def test_a_node_without_a_group_makes_no_call(monkeypatch: pytest.MonkeyPatch, log: Recorder) -> None:
@@ -335,7 +365,7 @@ def test_a_node_that_is_stopped_and_can_return_notifies_its_group(
     stop, jobs = Mock(), {"systemctl list-jobs --plain --no-legend": f"812 {job}.target start waiting\n"}
     monkeypatch.setattr(saved_cib, "read", lambda: services("10.0.1.4"))
     monkeypatch.setattr(autoscaling, "run", lambda argv, seconds: Mock(stdout=jobs[" ".join(argv)]))
-    monkeypatch.setattr(spot, "is_spot", lambda metadata: is_spot)
+    monkeypatch.setattr(spot, "is_spot", Mock(side_effect=[None, is_spot, is_spot]))  # the first response is lost
     monkeypatch.setattr(autoscaling, "stop", stop)
     assert (autoscaling.main(["stop"]), stop.called) == (0, tells)
     monkeypatch.setattr(saved_cib, "read", list)  # a host without a cluster

@@ -181,12 +181,17 @@ def ensure_membership(host: Host) -> Plan:
     if host.group.get("DesiredCapacity") and not members:
         yield from _make_room(text, host.name)
     operation = "exit_standby" if is_standby else "attach_instances"
-    answer = yield _step(text, operation, host.name, own, tolerates=("ValidationError",))
-    if "refused" not in answer:
-        return
-    # The call also fails if it was retried after a lost response, or if the instance has left Standby by itself.
-    groups = (yield _describe(text, host.name)).get("AutoScalingGroups", [])
-    if not any(replace(host, group=each).member.get("LifecycleState") in STARTED_STATES for each in groups):
+
+    def has_joined(response: AwsObject) -> bool:
+        groups = response.get("AutoScalingGroups", [])
+        return any(replace(host, group=each).member.get("LifecycleState") in STARTED_STATES for each in groups)
+
+    # An account's first group refuses the call until its new service-linked role works. Any group refuses it if it was
+    # retried after a lost response, or if the instance has left Standby by itself.
+    refusal = ("ValidationError",)
+    joined = _describe(text, host.name, until=has_joined)
+    answer = yield _step(text, operation, host.name, own, tolerates=refusal, awaits=refusal, unless=joined)
+    if "refused" in answer:
         raise Unfinished(
             f"{host.name} would not be replaced if lost, because its Auto Scaling group rejected it:"
             f" {answer['refused'].rstrip('.')}. If the AMI that it was started from is gone, terminate this host while"
