@@ -608,3 +608,27 @@ releases:
       name: nat_host_packages
       namespace: ''
     release_date: '2027-01-03'
+  0.7.1:
+    changes:
+      bugfixes:
+      - A throttled call at shutdown no longer gets a stopped instance replaced, and
+        a stale read no longer keeps a terminated one from being replaced. ``poweroff``
+        on an instance takes up to 9 s longer.
+      - A webhook whose response has no ``Content-Length`` no longer receives the
+        same event again and again.
+      - Terraform - an instance does not repeat a playbook because a later AWS call
+        has failed, and a settled cluster does not reread known subnets.
+      - The acceptance test's IAM policy allows it to remove GuardDuty's endpoint
+        and security group.
+      - The instances no longer send a request into a connection that AWS has closed.
+      - The instances read responses of up to 16 MiB instead of 1 MiB, which 40 route
+        tables of 100 routes exceeded.
+      - site - waits up to a minute for an account's first Auto Scaling group to accept
+        its instance.
+      release_summary: Released on 2027-01-03. Terraform users need this version.
+        AWS closes idle connections, and the instances of earlier versions then repeat
+        their playbook without end, so that a migration from a NAT gateway can stop
+        after the gateway is deleted.
+    fragments:
+    - wire.yml
+    release_date: '2027-01-03'

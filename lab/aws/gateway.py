@@ -23,7 +23,19 @@ from xml.sax.saxutils import escape
 from moto.core.exceptions import ServiceException
 from werkzeug.test import run_wsgi_app
 
-from lab.aws import backends, cloudformation, cloudwatch, guards, iam_limits, quotas, s3, signals, stale, validation, wire
+from lab.aws import (
+    backends,
+    cloudformation,
+    cloudwatch,
+    guards,
+    iam_limits,
+    quotas,
+    s3,
+    signals,
+    stale,
+    validation,
+    wire,
+)
 from lab.aws.access import OBSERVER
 from lab.aws.authentication import Caller, Denied, Signed, authenticate, parse
 from lab.aws.authorization import Origin, Policies, authorize

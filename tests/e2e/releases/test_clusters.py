@@ -38,7 +38,7 @@ OWN = {
     "cluster_fencing": "aws",
     "cluster_path_targets": ["checkip.amazonaws.com:443"],
 }
-SETTINGS = dict(zip(RELEASES, (OWN, {**OWN, "router_firewall": "iptables"}, SOON, SOON, SOON, SOON, SOON), strict=True))
+SETTINGS = {**dict.fromkeys(RELEASES, SOON), RELEASES[0]: OWN, RELEASES[1]: {**OWN, "router_firewall": "iptables"}}
 WITHOUT_EGRESS_FILTER = "3a49e224"  # the last such release
 OTHERS_RULE = "-A INPUT -s 203.0.113.1/32 -j DROP"
 MOVE_LIMIT = 120.0  # seconds

@@ -14,7 +14,6 @@ import sys
 import time
 import urllib.request
 from collections.abc import Iterator
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -25,11 +24,8 @@ from botocore.exceptions import BotoCoreError, ConnectionClosedError, ReadTimeou
 from botocore.parsers import ResponseParserError
 
 from lab import ROOT
-from lab.aws import AwsSettings, Call, CallLog, Fault, stale
-from lab.aws.hooks import Hooks
-from lab.aws.stale import Memory, tags_addresses
+from lab.aws import Call, CallLog, Fault
 from lab.aws.tls import make_ca, make_cert, server_context
-from lab.aws.world import World
 from tests.support.emulator.conformance import Account, refused, until
 
 
@@ -225,59 +221,35 @@ def test_a_read_long_after_a_write_is_not_stale(aws: Account, monkeypatch: pytes
     assert aws.status(eni) == ("in-use", "attached")
 
 
-def test_a_nodes_earlier_request_gets_stale_responses_at_once() -> None:
-    """stale_reads, set when a fault begins: the first read after a write tells the old state, too."""
-    settings = AwsSettings()
-    memory = Memory(World(settings, Hooks()))
-    state = ["before"]
-    key = memory.key("ec2", {"Action": "DescribeAddresses"}, is_hosts=True)
-    assert key is not None
-    assert memory.key("ec2", {"Action": "DescribeAddresses"}, is_hosts=False) is None
-    assert memory.read(key, lambda: state[0], by_instance=True) == "before"
-    settings.stale_reads = 0.2
-    memory.remember()
-    state[0] = "after"
-    assert memory.read(key, lambda: state[0], by_instance=True) == "before"
-    time.sleep(0.25)
-    assert memory.read(key, lambda: state[0], by_instance=True) == "after"
+def test_a_first_read_is_stale_too(aws: Account, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Source: boto/boto3#4386."""
+    (instance,) = aws.launch()
+
+    def state() -> str:
+        found = aws.ec2.describe_instance_status(InstanceIds=[instance], IncludeAllInstances=True)
+        return found["InstanceStatuses"][0]["InstanceState"]["Name"]
+
+    monkeypatch.setattr(aws.aws.settings, "stale_reads", 600.0)
+    aws.ec2.terminate_instances(InstanceIds=[instance])
+    eni = aws.new_interface()
+    assert state() == "running"
+    with refused("InvalidNetworkInterfaceID.NotFound"):
+        aws.ec2.describe_network_interfaces(NetworkInterfaceIds=[eni])
+    assert eni in aws.aws.snapshot().interfaces
+    aws.aws.settings.stale_reads = 0.0
+    assert state() == "terminated"
 
 
-def test_a_write_waits_only_for_the_questions_that_may_have_news() -> None:
-    """A claim took seconds while reads lagged, and hosts took that for a trouble of EC2's."""
-    world = World(AwsSettings(stale_reads=5.0), Hooks())
-    memory, asked = Memory(world), list[str]()
-    for action in ("DescribeAddresses", "DescribeRouteTables"):
-        memory.read(("ec2", (("Action", action),)), partial(asked.append, action), by_instance=True)
-
-    def asked_by_a_write() -> list[str]:
-        asked.clear()
-        memory.remember()
-        return asked
-
-    assert asked_by_a_write() == ["DescribeAddresses", "DescribeRouteTables"]
-    assert asked_by_a_write() == ["DescribeAddresses"]
-    world.changed()
-    assert asked_by_a_write() == ["DescribeAddresses", "DescribeRouteTables"]
-    tagged = [tags_addresses("CreateTags", {"ResourceId.1": each}) for each in ("eipalloc-1", "eni-1")]
-    assert [*tagged, tags_addresses("ReplaceRoute", {})] == [True, False, False]
-
-
-def test_a_write_does_not_wait_for_requests_that_a_user_made_long_ago(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A deployment makes dozens of distinct requests. Repeating them for each write lets the nodes' calls time out."""
-    memory, asked = Memory(World(AwsSettings(stale_reads=5.0), Hooks())), list[str]()
-
-    def read(action: str, by_instance: bool) -> None:
-        memory.read(("ec2", (("Action", action),)), partial(asked.append, action), by_instance)
-
-    with monkeypatch.context() as long_ago:
-        long_ago.setattr(stale, "KEPT", 0.0)
-        read("DescribeVpcs", by_instance=False)
-        read("DescribeRouteTables", by_instance=True)
-        read("DescribeRouteTables", by_instance=False)
-    read("DescribeSubnets", by_instance=False)
-    asked.clear()
-    memory.remember()
-    assert asked == ["DescribeRouteTables", "DescribeSubnets"]
+def test_ec2_indents_and_chunks_its_responses(aws: Account) -> None:
+    """Source: hashicorp/terraform-provider-aws#46011."""
+    ec2, raw = aws.client("ec2"), []
+    ec2.meta.events.register("after-call", lambda http_response, **_more: raw.append(http_response))
+    tags = [{"Key": "empty", "Value": ""}, {"Key": "markup", "Value": "<a> <b/>"}]
+    ec2.create_tags(Resources=[aws.subnet], Tags=tags)
+    [subnet] = ec2.describe_subnets(SubnetIds=[aws.subnet])["Subnets"]
+    assert [tag for tag in tags if tag not in subnet["Tags"]] == []
+    assert b"\n    <subnetSet>\n        <item>\n" in raw[-1].content
+    assert (raw[-1].headers["Transfer-Encoding"], raw[-1].headers.get("Connection")) == ("chunked", None)
 
 
 def another_subnet(aws: Account) -> str:
