@@ -74,15 +74,25 @@ class Path:
         if self._member.service.targets:
             self._asked += SYNS_PER_READING
             if self._member.carries_traffic() and self._world.clock.now >= self._world.servers_dead_until:
-                self._answered += SYNS_PER_READING
+                is_partial = self._is_trace_blocked() and self._world.clock.now % 80 > 40
+                self._answered += 1 if is_partial else SYNS_PER_READING
         return f"asked={self._asked} left={self._asked} answered={self._answered}"
 
     def trace(self):
         if not self._member.is_active:
             return None
-        if not self._member.carries_traffic():
+        if not self._passes():
             scheduler.sleep(FAILED_TRACE_SECONDS)
-        return [] if self._member.carries_traffic() else ["no replies", "fix the path"]
+        return [] if self._passes() else ["no replies", "fix the path"]
+
+    def ask_targets(self, here):
+        now = self._world.clock.now
+        if here:
+            return now >= self._world.targets_blocked_until and self._member.carries_traffic()
+        return now >= self._world.internet_down_until
+
+    def has_peer_failed(self):
+        return any(path.endswith(f"/path-failure-{self.service_id}") for path in self._member.peer.node.files)
 
     def peer_state(self):
         return self._member.peer.attributes.get("path") if self._is_joined() else None
@@ -99,6 +109,12 @@ class Path:
         if self._world.clock.now < self._world.internet_down_until or not self._member.node.reaches_ec2():
             return "no internet access"
         return "" if self._member.service.owner is self._member.peer else "the peer does not have the Elastic IP"
+
+    def _is_trace_blocked(self):
+        return self._world.clock.now < self._world.trace_blocked_until
+
+    def _passes(self):
+        return self._member.carries_traffic() and not self._is_trace_blocked()
 
     def _is_joined(self):
         return self._world.pacemaker.are_joined(self._member.node, self._member.peer.node)
@@ -119,8 +135,10 @@ def build_path_checks(member, log):
     failback = library["evernat.watcher.failback"].Failback(
         world.scenario.home_after, wanted, is_maintained=path.is_maintained, is_starting=member.is_locked
     )
+    holddown = world.scenario.path_holddown
+    ask = None if holddown is None else path.ask_targets
     return {
         "forwarding": library["evernat.watcher.checks.forwarding"].Forwarding("", path.count, path.trace, log),
-        "path": uplink.UplinkCheck(uplink.UplinkState(600), None, path, path, log),
+        "path": uplink.UplinkCheck(uplink.UplinkState(600 if holddown is None else holddown), ask, path, path, log),
         "failback": failback if member.node.name == member.service.name and world.scenario.home_after else None,
     }

@@ -51,6 +51,12 @@ class Service:
     def targets(self):
         return self.targets_in(self.state)
 
+    @property
+    def moves(self):
+        """How often the Elastic IP has gone from one node to the other."""
+        owners = (state["eni"] for _at, state in self.history if self.member(state["eni"]))
+        return sum(1 for _owner in itertools.groupby(owners)) - 1
+
     def member(self, eni):
         return next((each for each in self.members if each.node.name == eni), None)
 

@@ -54,7 +54,7 @@ class Injector:
         if fault.action in ("", "DescribeRouteTables"):
             node.blind_until = max(node.blind_until, self.clock.now + fault.seconds + fault.latency)
         if (fault.failure or fault.nodes != self.world.scenario.nodes) and fault.action not in ROUTE_ACTIONS:
-            self._impair(node, fault.seconds + fault.latency)
+            self._impair(node, fault.seconds + fault.awaited_latency)
         return self.clock.now + fault.seconds + fault.latency  # when the last slow call returns
 
     def path_failure(self, node, fault):
@@ -70,6 +70,16 @@ class Injector:
     def dead_servers(self, _node, fault):
         self.world.servers_dead_until = self.clock.now + fault.seconds
         return self.world.servers_dead_until
+
+    def blocked_targets(self, _node, fault):
+        """Let the path targets refuse the Elastic IPs, but not the primary addresses."""
+        self.world.targets_blocked_until = self.clock.now + fault.seconds
+        return self.world.targets_blocked_until
+
+    def blocked_trace(self, _node, fault):
+        """Do the same to the server of `evernat trace`, and again and again to most of the clients' servers."""
+        self.world.trace_blocked_until = self.clock.now + fault.seconds
+        return self.world.trace_blocked_until
 
     def maintenance(self, _node, fault):
         pacemaker = self.world.pacemaker

@@ -8,7 +8,7 @@ from types import SimpleNamespace as Model
 
 from tests.simulation.checks import DriftCheck, build_path_checks
 from tests.simulation.ec2 import subject
-from tests.simulation.sandbox import CURRENT, load, nothing
+from tests.simulation.sandbox import FULLY_MODELED, load, nothing
 from tests.simulation.scheduler import Process
 
 ACTION_SECONDS = 177.0  # the default timeout of a start, less the agent's margin
@@ -24,8 +24,8 @@ class Node:
 
     def __init__(self, world, name, version):
         self.world, self.name, self.library = world, name, load(version)
-        self.is_current = version == CURRENT
-        self.has_nat64 = bool(world.scenario.nat64) and self.is_current
+        self.is_fully_modeled = version in FULLY_MODELED
+        self.has_nat64 = bool(world.scenario.nat64) and self.is_fully_modeled
         self.members, self.files, self.processes = {}, {}, []
         if self.has_nat64:
             self.files[self.library["evernat.state.nat64"].INTERFACES_FILE] = " ".join(world.scenario.nodes)
@@ -73,6 +73,7 @@ class Node:
         failure, latency = "", self.world.scenario.latency
         if not parameters["Action"].startswith("Describe"):
             latency += self.world.profile.write_seconds
+        latency = max(latency, dict(self.world.scenario.durations).get(parameters["Action"], 0.0))
         for end, fault in list(self.api_faults):
             if fault.spares_dry_runs and "DryRun" in parameters:
                 continue
@@ -188,7 +189,7 @@ class Member:
             claims=claims,
             holder=library["evernat.watcher.last_holder"].HolderRecorder(self._record_holder, nothing),
             check=DriftCheck(self, call.settings),
-            **(build_path_checks(self, self._log) if self.node.is_current else {}),
+            **(build_path_checks(self, self._log) if self.node.is_fully_modeled else {}),
         )
         while True:
             watcher.round(self.world.clock.now + 0.1)

@@ -9,6 +9,7 @@ import math
 from greenlet import getcurrent
 
 from tests.simulation.ec2 import DELETED, FOREIGN, IN_GAP
+from tests.simulation.scenario import FOREVER
 
 RECOVERY_SECONDS, STABLE_SECONDS = 30.0, 10.0  # until NAT must be back, and how long the run continues after that
 LASTING_RECOVERY_SECONDS, LASTING_STABLE_SECONDS = 60.0, 30.0  # the same with a gray failure or a lasting EC2 fault
@@ -21,6 +22,15 @@ HEALTHY_SECONDS, CALLS_IN_FLIGHT = 5.0, 4
 OWNERSHIP_SECONDS, OPERATOR_SECONDS = 5.0, 8.0
 HARMLESS_KINDS = ("api", "switchover", "dead servers", "operator moves route", "operator deletes table")
 MOVES = ("AssociateAddress", "DisassociateAddress", "ReplaceRoute", "CreateRoute")
+FAILING_CHECKS = ("blocked targets", "blocked trace")
+THERE_AND_BACK = 2
+SECONDS_PER_RETRY = 150.0  # on average, in a long outage of both paths or a long partition without a lease
+# How often each kind of fault may move an Elastic IP. Other kinds, such as an operator's change, may not move it.
+MOVES_BY_KIND = {
+    **dict.fromkeys(("crash", "kill watcher", "api", *FAILING_CHECKS), 1),
+    **dict.fromkeys(("partition", "link cut", "corosync partition", "reboot", "kill agent", "switchover"), 1),
+    **dict.fromkeys(("pause", "path failure"), THERE_AND_BACK),
+}
 
 NO_NAT_UNASSOCIATED = "no NAT: the Elastic IP is unassociated"
 NO_NAT_ROUTE = "no NAT: a route leads to an unreachable node"
@@ -36,7 +46,16 @@ FALSE_SUCCESS = "a switchover succeeded although the traffic or a route had not 
 BLIND_FAILBACK = "a node requested failback, but has not carried traffic since its path failed"
 NEEDLESS_RELEASE = "a node with a working path, or with no better peer, gave up the clients"
 WRITE_IN_MAINTENANCE = "a watcher changed an address or a route in maintenance mode"
+TOO_MANY_MOVES = "the Elastic IP moved more often than the faults explain"
 POLLING_BY_WRITE = "AssociateAddress is repeated although the clients have NAT"
+
+
+def _allowed_moves(fault):
+    if fault.latency > fault.awaited_latency:  # a late write, and the address's return
+        return THERE_AND_BACK
+    is_retried = fault.kind in ("partition", "path failure") and fault.seconds < FOREVER
+    retries = fault.seconds // SECONDS_PER_RETRY if is_retried else 0
+    return MOVES_BY_KIND.get(fault.kind, 0) + retries
 
 
 class Rules:
@@ -57,7 +76,9 @@ class Rules:
             self._recovery += RETRY_WAIT_SECONDS
         profile = world.profile  # AWS's own delays, with the four writes of a compare-and-swap failover
         self._recovery += 4 * profile.write_seconds + profile.flow_spread_seconds + profile.move_gap_seconds
-        self._recovery += scenario.propagation
+        self._longest_call = max((seconds for _action, seconds in scenario.durations), default=0.0)
+        self._recovery += scenario.propagation + 4 * self._longest_call
+        self._allowed_moves = dict.fromkeys(world.services, sum(map(_allowed_moves, scenario.faults)))
 
     @property
     def is_late(self):
@@ -89,6 +110,8 @@ class Rules:
             owner = service.owner
             if owner is None or owner.peer.is_active or (can_route and service.targets - {owner.node.name}):
                 self._report(NOT_CONVERGED)
+            if service.moves > self._allowed_moves[service.name]:
+                self._report(TOO_MANY_MOVES)
 
     def check_request(self, node, action):
         """Check a call that the current process is sending."""
@@ -147,17 +170,22 @@ class Rules:
     def record_path_failure(self, member):
         """Record that a node gives up the clients because their traffic fails there."""
         self._failed_paths.add(member)
-        if member.node.path_fails_until < 0 or self.world.clock.now < self.world.internet_down_until:
+        has_reason = member.node.path_fails_until >= 0 or any(
+            fault.kind in FAILING_CHECKS for fault in self.world.scenario.faults
+        )
+        if not has_reason or self.world.clock.now < self.world.internet_down_until:
             self._report(NEEDLESS_RELEASE)
 
     def check_failback(self, member):
+        self._allowed_moves[member.service.name] += 1
         if member in self._failed_paths:
             self._report(BLIND_FAILBACK)
 
     def _in_flight(self, node):
         scenario = self.world.scenario
         usual = scenario.latency + self.world.profile.write_seconds
-        return scenario.stale[1] + CALLS_IN_FLIGHT * max([usual, *(fault.latency for _end, fault in node.api_faults)])
+        slow = (fault.awaited_latency for _end, fault in node.api_faults)
+        return scenario.stale[1] + CALLS_IN_FLIGHT * max(usual, self._longest_call, *slow)
 
     def _outage(self, service):
         """Return why some clients have no NAT, or "". A standby passes their packets on through the tunnel."""

@@ -27,6 +27,7 @@ from . import scheduler
 
 SOURCE_DIRS = {"evernat": "agent", "_evernat_core": "plugins/module_utils"}
 CURRENT = "current"  # the working tree, as opposed to a commit
+FULLY_MODELED = (CURRENT, "0a3eb19e")  # earlier releases run without NAT64, the path checks and the incidents
 
 
 def node():

@@ -8,12 +8,14 @@ import random
 from typing import NamedTuple
 
 from tests.simulation.ec2 import CLUSTER, ERROR_CODES, FAILURES, FOREIGN, NAT64_PREFIX
-from tests.simulation.sandbox import CURRENT
+from tests.simulation.sandbox import CURRENT, FULLY_MODELED
 
 FOREVER = 1e6
 LAGGING_SECONDS = 10.0
+CALL_SECONDS = 30.0  # the nodes' longest timeout
 WRITES = ("CreateTags", "DisassociateAddress", "AssociateAddress", "ReplaceRoute")
-ACTIONS = (*WRITES, "DescribeAddresses", "DescribeRouteTables")
+READS = ("DescribeAddresses", "DescribeRouteTables")
+ACTIONS = (*WRITES, *READS)
 OPENING_KINDS = ("crash", "reboot", "pause", "pause", "partition", "corosync partition", "switchover", "switchover")
 KINDS = (*OPENING_KINDS, "kill agent", "kill agent", "kill watcher", "link cut", "api", "api", "api", "api", "slow api")
 
@@ -37,6 +39,11 @@ class Fault(NamedTuple):
     latency: float = 0.0
     spares_dry_runs: bool = False
 
+    @property
+    def awaited_latency(self):
+        """The latency, or 0 for a late write, whose response no node waits for or acts on."""
+        return self.latency if self.latency <= CALL_SECONDS else 0.0
+
     def __str__(self):
         changed = (f"{name}={value}" for name, value in self._asdict().items() if value != getattr(Fault(""), name))
         return " ".join([self.kind, self.nodes, *(each for each in changed if not each.startswith(("kind", "nodes")))])
@@ -57,6 +64,8 @@ class Scenario(NamedTuple):
     profile: how EC2 behaves where that is undocumented (lab/profiles.py).
     propagation: the seconds until a changed association or route takes effect.
     home_after: the waiting period of a failback, in seconds. The default is that of the role `cluster`.
+    durations: pairs of an EC2 action and the seconds that it always takes, if that exceeds `latency`.
+    path_holddown: the setting of a cluster with path targets, in seconds. None: it has no targets.
     """
 
     faults: tuple[Fault, ...]
@@ -74,6 +83,8 @@ class Scenario(NamedTuple):
     profile: str = "default"
     propagation: float = 0.0
     home_after: float = 300.0
+    durations: tuple[tuple[str, float], ...] = ()
+    path_holddown: float | None = None
 
     @property
     def has_lasting_fault(self):
@@ -94,7 +105,18 @@ def draw(seed, versions=(CURRENT,), profile="default"):
         home_after=dice.choice([10, 300, 300, 300]),
         tables=dice.choices([scenario.tables, 7, 30], [18, 1, 1])[0],
     )
-    return dice.choice(INCIDENTS)(dice, scenario) if versions == (CURRENT,) and dice.random() < 1 / 3 else scenario
+    if not {*versions} <= {*FULLY_MODELED}:
+        return scenario
+    if dice.random() < 1 / 3:
+        return dice.choice(INCIDENTS)(dice, scenario)
+    return _with_durations(dice, scenario) if dice.random() < 1 / 3 else scenario
+
+
+def _with_durations(dice, scenario):
+    """Give each action its own duration. With fewer faults, the limit on the moves is tighter."""
+    reads = [(action, dice.choice([0, 0, 0, 1])) for action in READS]
+    writes = [(action, dice.choice([0, round(dice.uniform(0.5, 8), 1)])) for action in WRITES]
+    return _before(scenario, kept=dice.choice([1, 1, 2, 4]))._replace(durations=(*reads, *writes))
 
 
 def _before(scenario, *faults, kept=2):
@@ -149,13 +171,15 @@ def _interrupted_swap(dice, scenario):
 
 def _late_write(dice, scenario):
     """The standby's first write arrives minutes late. The active node returns before or after the second one."""
-    action = dice.choice(["AssociateAddress", "AssociateAddress", "DisassociateAddress"])
-    late = Fault("api", "b", 4, latency=dice.uniform(60, 360), action=action)
-    pause = Fault("pause", seconds=dice.uniform(3, 10))
-    if action == "AssociateAddress":
-        return _before(scenario, late, pause, kept=0)
-    # Only a node without marks makes the compare-and-swap, and it waits for the reads first.
-    return _before(scenario, NO_MARKS, late._replace(seconds=12), pause._replace(seconds=pause.seconds + 6), kept=0)
+    late = Fault("api", "b", 4, latency=dice.uniform(60, 360), action="AssociateAddress")
+    return _before(scenario, late, Fault("pause", seconds=dice.uniform(3, 17)), kept=0)
+
+
+def _failing_check(dice, scenario):
+    """A check fails on whichever node is active, although clients have NAT."""
+    fault = Fault(dice.choice(["blocked targets", "blocked trace"]), seconds=dice.uniform(30, 200), after=30)
+    has_targets = fault.kind == "blocked targets" or dice.random() < 0.5
+    return _before(scenario, fault, kept=0)._replace(path_holddown=dice.choice([0, 30, 60]) if has_targets else None)
 
 
 def _gray_failure(dice, scenario):
@@ -199,6 +223,7 @@ INCIDENTS = (
     _interrupted_failover,
     _interrupted_swap,
     _late_write,
+    _failing_check,
     _gray_failure,
     _second_gray_failure,
     _remote_failure,

@@ -22,7 +22,16 @@ def shrink(world):
     """Return the simplest run that breaks the same rule."""
     scenario, faults = world.scenario, world.scenario.faults
     fewer = ({"faults": faults[:index] + faults[index + 1 :]} for index in range(len(faults)))
-    for change in (*fewer, {"services": "a"}, {"stale": (0, 0)}, {"tables": 1}, {"nat64": ()}, {"home_after": 0}):
+    quicker = ({"durations": tuple(each for each in scenario.durations if each != one)} for one in scenario.durations)
+    for change in (
+        *fewer,
+        *quicker,
+        {"services": "a"},
+        {"stale": (0, 0)},
+        {"tables": 1},
+        {"nat64": ()},
+        {"home_after": 0},
+    ):
         simpler = scenario._replace(**change)
         if simpler != scenario and (other := World(simpler)).rules.violation == world.rules.violation:
             return shrink(other)
@@ -35,6 +44,7 @@ def describe(world):
         f"seed {scenario.seed}: {world.rules.violation or 'passed'} (nodes {scenario.nodes} on"
         f" {'/'.join(scenario.versions)}, {scenario.latency} s per call, reads up to {scenario.stale[1]:.0f} s old,"
         f" {scenario.tables} tables, {scenario.propagation} s of propagation, profile {scenario.profile})\n"
+        f"{''.join(f'{action} takes {seconds} s. ' for action, seconds in scenario.durations if seconds)}\n"
         f"{world.format_trace()}\n"
     )
 

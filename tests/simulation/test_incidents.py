@@ -180,6 +180,16 @@ def test_an_outage_beyond_the_cluster_moves_nothing(run, kind):
     assert owners(run(Fault(kind, "ab", 200))) == "a"
 
 
+@pytest.mark.parametrize("kind", ["blocked targets", "blocked trace"])
+def test_a_failing_check_moves_working_clients_once(run, kind):
+    assert owners(run(Fault(kind, seconds=1300, after=30), path_holddown=600)) == "ab"
+
+
+def test_an_outage_after_a_failing_check_is_still_failed_over(run):
+    world = run(Fault("blocked targets", seconds=400, after=30), GRAY._replace(nodes="b", after=200), path_holddown=30)
+    assert owners(world) == "aba"
+
+
 def test_two_failed_nodes_are_tried_at_growing_intervals(run):
     world = run(Fault("path failure", "ab", 1000))
     moved_at = {state["association"]: at for at, state in reversed(world.services["a"].history) if at > 0}

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Simulate a failover's one write of the Elastic IP when it is slow, refused or late, and with a peer of 660631d7."""
+"""Simulate a failover's one write of the Elastic IP when it is slow, refused or late, and with an earlier peer."""
 
 from collections import Counter
 
@@ -10,13 +10,13 @@ from evernat.aws.hedging import HEDGE_SECONDS
 from lab.profiles import PROFILES
 from lab.released import NoHistory
 from tests.simulation.ec2 import FOREIGN
-from tests.simulation.sandbox import CURRENT, load
-from tests.simulation.scenario import NO_MARKS, Fault, Scenario
+from tests.simulation.rules import TAKEN_FROM_HEALTHY
+from tests.simulation.sandbox import CURRENT, MODELS, load
+from tests.simulation.scenario import NO_MARKS, WRITES, Fault, Scenario
 from tests.simulation.search import PROPAGATION_SECONDS, describe
 from tests.simulation.world import World
 
 CRASH, PAUSE = Fault("crash"), Fault("pause", seconds=5)
-RELEASE = "660631d7"
 EACH_PROFILE = pytest.mark.parametrize("profile", PROFILES)
 
 
@@ -106,12 +106,43 @@ def test_a_late_write_causes_no_failover(profile, pause, latency):
 
 
 @EACH_PROFILE
-def test_a_late_disassociation_is_undone(profile):
-    late = Fault("api", "b", 20, latency=120, action="DisassociateAddress")
-    pause = PAUSE._replace(seconds=11 + 3 * PROFILES[profile].write_seconds)
-    world = run(NO_MARKS, late, pause, profile=profile)
-    assert "" in {state["eni"] for at, state in world.services["a"].history if at > 120}
-    assert (place(world), len(actions(world))) == (["a", "a"], 1)
+@pytest.mark.parametrize("write", [3, 4, 6, 8])
+@pytest.mark.parametrize("slow", [WRITES, WRITES[1:], WRITES[1:3], WRITES[3:]], ids=" ".join)
+def test_slow_writes_only_delay_a_move(profile, write, slow):
+    options = {"profile": profile, "durations": tuple((action, write) for action in slow)}
+    for pause in (4, 8):
+        assert run(PAUSE._replace(seconds=pause), **options).services["a"].moves <= 1
+    assert place(run(Fault("switchover"), **options)) == ["b", "b"]
+    spread = PROFILES[profile].flow_spread_seconds + PROFILES[profile].move_gap_seconds
+    assert run(CRASH, **options).rules.downtime["a"] <= 4.2 + 2 * write + spread
+
+
+def test_an_address_that_a_bypass_frees_after_an_unanswered_disassociation_stays_free():
+    lost = Fault("api", "b", 20, failure="no request", action="DisassociateAddress")
+    changes = Fault("operator bypasses", after=80), Fault("operator frees address", after=10)
+    assert place(World(Scenario((NO_MARKS, lost, PAUSE._replace(seconds=11), *changes))))[0] == ""
+
+
+@pytest.mark.parametrize(
+    "change", ["nothing", "operator frees address", "operator moves address", "operator bypasses", "maintenance"]
+)
+def test_a_late_write_is_undone_only_if_no_operator_has_stepped_in(change):
+    late = Fault("api", "b", 4, latency=120, action="AssociateAddress")
+    world = World(Scenario((late, PAUSE, Fault(change, seconds=90, after=60)), effect_at=1.0))
+    is_returned = any(words[:2] == ("b", "AssociateAddress") and "for" in words for _at, words in world.lines)
+    assert is_returned == (change == "nothing")
+
+
+def test_the_watch_for_a_late_write_ends_when_ec2_would_reject_it():
+    world = run(Fault("api", "b", 4, failure="no request", action="AssociateAddress"), PAUSE, duration=1000)
+    reads = [at for at, node, action in world.calls if (node, action) == ("b", "DescribeAddresses")]
+    assert 900 < max(reads) < 930
+
+
+def test_a_late_write_excuses_no_takeover_from_a_healthy_node(monkeypatch):
+    monkeypatch.setattr(MODELS["evernat.resources.guard"], "answers", lambda _settings: False)
+    late = Fault("api", "b", 4, latency=240, action="AssociateAddress")
+    assert World(Scenario((late, PAUSE._replace(seconds=3)))).rules.violation == TAKEN_FROM_HEALTHY
 
 
 def test_a_switchover_expects_that_the_repetition_of_a_throttled_write_takes_effect():
@@ -133,11 +164,12 @@ def test_an_operators_change_stays_after_an_unanswered_write(change, eni):
 @pytest.mark.parametrize(
     ("fault", "node"), [(CRASH, "b"), (PAUSE, "b"), (Fault("partition", seconds=60), "a")], ids=str
 )
-def test_a_node_of_the_last_release_is_a_safe_peer(profile, order, fault, node):
+@pytest.mark.parametrize("release", ["660631d7", "0a3eb19e"])
+def test_a_node_of_the_last_release_is_a_safe_peer(release, profile, order, fault, node):
     try:
-        load(RELEASE)
+        load(release)
     except NoHistory as error:
         pytest.skip(str(error))
-    world = run(fault._replace(seconds=fault.seconds * 2), versions=(RELEASE, CURRENT)[::order], profile=profile)
+    world = run(fault._replace(seconds=fault.seconds * 2), versions=(release, CURRENT)[::order], profile=profile)
     assert place(world) == [node, node]
     assert world.rules.downtime["a"] <= (0 if node == "a" else 12)

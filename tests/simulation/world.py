@@ -30,6 +30,7 @@ class World:
         self.scenario, self.dice, self.clock = scenario, random.Random(scenario.seed), Scheduler()
         self.profile, self.flow_dice = PROFILES[scenario.profile], random.Random(scenario.seed)
         self.servers_dead_until = self.internet_down_until = self.path_failed_at = -FOREVER
+        self.targets_blocked_until = self.trace_blocked_until = -FOREVER
         self.lines, self.calls = [], []
         self.cuts = []  # (end, names of the nodes of the affected links, kinds of traffic)
         self.faults_end = FOREVER
