@@ -778,6 +778,16 @@ A5-answer-lost:
   expect: {moves: 1, holder: peer, outage: detection + move + 5}
   eni: {vary: {action: [AttachNetworkInterface, DetachNetworkInterface]}, expect: {outage: detection + move + 20}}
 
+A4-slow-write-after-pause:
+  title: The active instance pauses while EC2 takes 5 s to move an address
+  skip: {eni: *eip_calls}
+  vary: {for: [4.5, 6.5]}
+  steps:
+    - api: {at: both, what: latency, action: AssociateAddress, seconds: 5, for: 1, and_next: true}
+    - pause: {at: holder}
+    - wait: {for: 60, until: flowing, within: 60}
+  expect: {moves: at most 2, holder: any, outage: "35"}
+
 A5-answer-lost-in-swap:
   title: The standby may not write its marker tag, and the response to DisassociateAddress is lost
   skip: {eni: *eip_calls}

@@ -42,7 +42,7 @@ CONFIGURATION = "/etc/corosync/corosync.conf"
 SCHEDULER_INPUTS = "var/lib/pacemaker/pengine"
 FENCE_SECONDS = 45.0  # in addition to the fencing delays: boto3, the calls, and a shutdown timeout of 30 s
 REPAIRS = "/run/evernat-e*-*.path"  # the agents' records of recent repairs
-LATE_WRITES = "/run/evernat-*.late-*association"
+LATE_WRITES = "/run/evernat-*.late-association"
 PATH_FAILURES = "/var/lib/evernat/path-failure-* /run/evernat-*.path-failure"
 # Variables of the collection. The short drift check interval makes changes in EC2 visible within a case.
 FENCING_ON = "cluster_fencing=aws"

@@ -25,7 +25,7 @@ REPAIRS_ROUTES = "repairs-routes"  # `repair_drift` includes routes
 ASSOCIATIONS, ROUTES, UNROUTED, SKIPPED, STUCK = "associations", "routes", "unrouted", "skipped", "stuck"
 BYPASSED = "bypassed"
 # See resources/eip/late_writes.py. Content: the monotonic time until which the write may arrive.
-LATE_ASSOCIATION, LATE_DISASSOCIATION = "late-association", "late-disassociation"
+LATE_ASSOCIATION = "late-association"
 
 
 class Flag:

@@ -141,6 +141,8 @@ class Watcher:
         if here is False or (here and self.claims is not None):
             answers, host_answers = self.probes.ask(until)
         pause(until)
+        if here is False and answers and self._seemed_free:  # a start may have ended during this round
+            here = self.probes.is_here()
         if here is not None:
             if self.dual_active is not None:
                 self.dual_active.tick(here, answers)
@@ -162,7 +164,8 @@ class Watcher:
             self._silent = 0 if here or answers else self._silent + 1
         seen = Observations(here, self._silent, host_answers)
         diagnosis = "" if self.forwarding is None else self.forwarding.diagnosis
-        seen.lacks_internet = self.path is not None and self.path.tick(here, diagnosis, answers)
+        is_outage = self.forwarding is not None and self.forwarding.is_outage
+        seen.lacks_internet = self.path is not None and self.path.tick(here, diagnosis, answers, is_outage)
         seen.is_detached = self.loss.tick(here, answers, host_answers)
         seen.is_partitioned = self.hold_off is not None and self.hold_off.tick(here, answers)
         check_lease = _unclaimed

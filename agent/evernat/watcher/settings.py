@@ -96,15 +96,16 @@ class Settings(ocf.Settings):
         default="true",
     )
     path_failover: bool = parameter(
-        "Whether the active node fails over, once, if its clients get no replies, a trace confirms that, and the"
-        " standby reaches the internet. False: that is only reported. This does not affect path_targets.",
+        "Whether the active node fails over if its clients get no replies, a trace confirms that, and the"
+        " standby reaches the internet. A node that has failed is tried again only while no client can connect."
+        " False: that is only reported. This does not affect path_targets.",
         parsers.boolean,
         default="true",
     )
     path_targets: list[tuple[str, int]] | None = parameter(
         "Servers on the internet as NAME:PORT, separated by commas, to which both nodes open TCP connections every 2"
         " seconds. The active node uses the ENI's address, the standby its primary link. If only the active node"
-        " has lost all of them, it releases the ENI, once. Empty: no such connections.",
+        " has lost all of them, it releases the ENI, unless the standby has failed too. Empty: no such connections.",
         parsers.list_of(parsers.server),
     )
     path_holddown: int = parameter(

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""released, last-release: the first and the latest release of evernat.aws, deployed like `ours`.
+"""released, last-release: the first release, deployed like `ours`, and the latest one, deployed like `elastic-ip`.
 
 They reveal performance regressions. A switchover of the first release follows its playbook: ban the active node until
 the other node is active.
@@ -10,13 +10,24 @@ from __future__ import annotations
 
 import time
 
+from lab.benchmark.contenders.elastic_ip import ElasticIp
 from lab.benchmark.contenders.ours import SWITCH_LIMIT, Ours
 from lab.pair import Pair
 from lab.released import RELEASES, also_typed, unpack
 
 
-class LastRelease(Ours):
-    commit = RELEASES[-1]
+class LastRelease(ElasticIp):
+    title = f"evernat.aws, {RELEASES[-1]}"
+
+    def build(self) -> None:
+        self.source = self.lab.state / "released"
+        self.source.mkdir()
+        unpack(RELEASES[-1], self.source)
+        super().build()
+
+
+class FirstRelease(Ours):
+    commit = RELEASES[0]
     title = f"evernat.aws, {commit}"
 
     def build(self) -> None:
@@ -29,11 +40,6 @@ class LastRelease(Ours):
         self.pair.set_variables(also_typed(self.lab.account))
         self.pair.playbook("site")
         self.restore()
-
-
-class FirstRelease(LastRelease):
-    commit = RELEASES[0]
-    title = f"evernat.aws, {commit}"
 
     def switch_over(self) -> float:
         to, moment = self.pair.standby, time.monotonic()

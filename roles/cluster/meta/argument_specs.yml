@@ -311,7 +311,8 @@ argument_specs:
         type: bool
         default: true
         description:
-          - Whether the traffic fails over, once, if clients get no replies, C(evernat trace) confirms that, and the standby reaches the internet.
+          - Whether the traffic fails over if clients get no replies, C(evernat trace) confirms that, and the standby reaches the internet.
+          - An instance that has failed is tried again only while no client can open a connection, at intervals of one to ten minutes.
           - With V(false), the problem is only reported. This does not affect O(cluster_path_targets).
       cluster_path_targets:
         type: list
@@ -321,8 +322,8 @@ argument_specs:
           - Servers on the internet, as NAME:PORT, by which the instances test their internet connection continuously.
           - Both instances open a TCP connection to each server every 2 seconds. The active instance uses the NAT ENI's address, the standby its primary
             network interface.
-          - An active instance that has lost all servers for 10 seconds gives the NAT ENI up once, if the standby reaches one of them. If both instances
-            have lost them, or the state of the standby is unknown, nothing moves.
+          - An active instance that has lost all servers for 10 seconds fails over if the standby reaches one of them. If both instances
+            have lost them, or the state of the standby is unknown, nothing moves. Lost servers alone never move the traffic to an instance that has failed.
           - Name at least two servers that do not fail together and that allow so many connections. Do not name the EC2 API if the VPC has an
             endpoint for it, because that answers without the internet.
       cluster_path_holddown:

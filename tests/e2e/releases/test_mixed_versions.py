@@ -1,11 +1,13 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test a cluster halfway through an upgrade: one node moves the Elastic IP in one call, and the other in two."""
+"""Test a cluster halfway through an upgrade, in which each node fails over with its own version."""
 
 from __future__ import annotations
 
 import time
 from functools import partial
+
+import pytest
 
 from lab.lab import Delays, Lab, LabSettings
 from lab.pair import Pair
@@ -13,7 +15,6 @@ from lab.services import Services, harmed
 from tests.support.e2e.names import lab_name
 from tests.support.e2e.released_cluster import build
 
-RELEASE = "660631d7"
 PARTITION_SECONDS = 20  # longer than a lease
 
 
@@ -27,17 +28,18 @@ def partition(lab, instance):
     lab.fabric.heal(number)
 
 
-def test_a_partition_and_a_power_cut_are_safe_in_both_directions(tmp_path):
+@pytest.mark.parametrize(("release", "release_swaps"), [("660631d7", True), ("0a3eb19e", False)])
+def test_a_partition_and_a_power_cut_are_safe_in_both_directions(tmp_path, release, release_swaps):
     with Lab(LabSettings(name=lab_name("releasemixed"), delays=Delays(api=0.05, association=1.0, route=1.0))) as lab:
         lab.aws.settings.unseen = ("instance-profile",)
         pair = Pair(lab)
         pair.set_variables({"provision_failover": "elastic_ip"})
-        build(RELEASE, pair, tmp_path)
+        build(release, pair, tmp_path)
         services = Services(pair)
         services.wait_settled()
         pair.playbook("site", "--limit", "localhost,nat-b")
 
-        for name, swaps in (("nat-a", False), ("nat-b", True)):
+        for name, swaps in (("nat-a", False), ("nat-b", release_swaps)):
             services.wait_settled()
             assert (len(watcher_libraries(pair)), services.holders()) == (2, {"nat-a": name})
             (active,) = (host for host in lab.pair() if pair.name(host) == name)

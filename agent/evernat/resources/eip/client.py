@@ -36,6 +36,8 @@ Result = TypeVar("Result")
 
 ASSOCIATION_ID_PREFIX = "eipassoc-"
 CALL_SECONDS = 30.0  # timeout of one call. It can be long, because a lost request is repeated sooner (hedging.py).
+# The timeout of a move's write, unless all calls are slow. An abandoned write still arrives, and can undo a later one.
+WRITE_SECONDS = 10.0
 RETRY_SECONDS = 6.0  # how long a call is retried after transient errors
 WITHDRAWAL_SECONDS = 12.0  # timeout for withdrawing a claim, which has expired by then
 ROUTE_SECONDS = 5.0  # a route is written only this soon after EC2 has confirmed the association

@@ -14,7 +14,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from _evernat_core.api import ApiError
-from evernat.resources.eip.client import ROUTE_SECONDS
+from evernat.resources.eip.client import ROUTE_SECONDS, WRITE_SECONDS
 from evernat.util import parallel
 
 if TYPE_CHECKING:
@@ -91,7 +91,7 @@ class EarlyRoutes:
             return
         self._log("notice", step="route", **route.log_fields, interface=interface_id)
         with contextlib.suppress(ApiError):
-            self._deps.elastic_ip.put_route(route, interface_id, self._deps.api_health.overdue_after(ROUTE_SECONDS))
+            self._deps.elastic_ip.put_route(route, interface_id, self._deps.api_health.overdue_after(WRITE_SECONDS))
             self._written.add(route)
 
     def _return(self, until: Deadline, route: Route) -> None:

@@ -18,7 +18,7 @@ from evernat.pacemaker.names import HOLDER
 from evernat.pacemaker.ocf import Failure
 from evernat.resources.eip import attributes, claim_tags
 from evernat.resources.eip.association import FOREIGN
-from evernat.resources.eip.client import CALL_SECONDS
+from evernat.resources.eip.client import CALL_SECONDS, ROUTE_SECONDS
 from evernat.resources.eip.route_mover import RouteMover
 from evernat.resources.eip.takeover_loop import TakeoverLoop
 from evernat.resources.mover import Mover, retry_refused
@@ -58,6 +58,7 @@ class EipMover(Mover):
     phases = ("describe", "disassociate", "associate", "routes", "connections", "configure")
     moved = "associated"
     undone = "left for the next start"
+    route_seconds = ROUTE_SECONDS  # the wait for the routes, during which no client has NAT
 
     def __init__(self, call: Call, deps: Dependencies) -> None:
         super().__init__(call, deps)
@@ -65,7 +66,7 @@ class EipMover(Mover):
         self._now = deps.clock.now
         self._held = Flag(self._settings.service_id, HELD)
         self._seconds: dict[str, float] = {}
-        self.routes = RouteMover(self._settings, deps, self.log)
+        self.routes = RouteMover(self._settings, deps, self.log, self.route_seconds)
         self._takeover = TakeoverLoop(self, self._settings, deps)
 
     def is_ours(self) -> bool:

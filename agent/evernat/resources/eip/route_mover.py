@@ -44,13 +44,14 @@ class RouteMover:
     unwritten: the routes that the latest `write` has not changed, each with the reason.
     """
 
-    def __init__(self, settings: Settings, deps: Dependencies, log: Callable[..., None]) -> None:
+    def __init__(self, settings: Settings, deps: Dependencies, log: Callable[..., None], write_seconds: float) -> None:
         self.foreign: list[str] = []
         self.unwritten: dict[Route, str] = {}
         self.early = EarlyRoutes(settings, deps, log)
         self._settings = settings
         self._deps = deps
         self._log = log
+        self._write_seconds = write_seconds
         self._now = deps.clock.now
         self._random = random.Random()
         self._tables = settings.route_tables or []
@@ -109,7 +110,7 @@ class RouteMover:
 
         held_at: when EC2 confirmed that this ENI has the Elastic IP.
         """
-        until = until.part(self._deps.api_health.overdue_after(ROUTE_SECONDS))
+        until = until.part(self._deps.api_health.overdue_after(self._write_seconds))
         self.unwritten = dict.fromkeys(selected, "EC2 did not respond")
         self._errors_before, self._written_for = self._deps.api_health.errors, interface_id
 

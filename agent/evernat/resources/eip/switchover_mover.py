@@ -16,8 +16,8 @@ from _evernat_core.api import UNAUTHORIZED_CODE, ApiError, retry_api_call
 from _evernat_core.eni_move import MoveError
 from evernat.pacemaker.ocf import Failure
 from evernat.resources.eip import late_writes, routes
-from evernat.resources.eip.association import HERE, OUTSIDE_CLUSTER_MESSAGE, Association
-from evernat.resources.eip.client import CALL_SECONDS, retry_delay
+from evernat.resources.eip.association import OUTSIDE_CLUSTER_MESSAGE, Association
+from evernat.resources.eip.client import CALL_SECONDS, WRITE_SECONDS, retry_delay
 from evernat.resources.eip.confirmation import Confirmation
 from evernat.resources.eip.last_known import LastKnown
 from evernat.resources.eip.mover import INSTANCE_ID_SECONDS, EipMover
@@ -41,6 +41,8 @@ PAUSED_SECONDS = 1.5  # a longer time between two calls of `confirm` may have le
 
 class SwitchoverMover(EipMover):
     """The mover on the target of a switchover."""
+
+    route_seconds = WRITE_SECONDS  # both nodes forward meanwhile, and a route that times out causes a rollback
 
     def __init__(self, call: Call, deps: Dependencies) -> None:
         super().__init__(call, deps)
@@ -74,7 +76,7 @@ class SwitchoverMover(EipMover):
             self._reassociate(self._settings.interface_id, self._settings.private_ip, has_arrived, until)
         finally:
             if self._deps.api_health.lost > lost_before:
-                late_writes.record(self._settings.allocation_id, HERE)
+                late_writes.record(self._settings.allocation_id)
         self._confirmation.record_move(self._source)
         self._checked_at = self._running_at = self._now()
         return self._finish(self._source, until)

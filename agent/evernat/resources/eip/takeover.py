@@ -42,11 +42,6 @@ SILENT = "silent"  # it does not reply at all
 STOPPED = "stopped"  # it is a cluster member, so Pacemaker has stopped NAT there
 SPLIT = "split"  # it replies on its primary address, but is outside this node's Corosync partition
 
-# Which reads count.
-BEFORE_ERRORS = "before errors"  # the next EC2 error requires a fresh read, because it may have delayed a claim too
-AFTER_ERRORS = "after errors"  # a fresh read has followed the first error, and later errors require none
-STALE = "stale"  # any read counts, because none can be proven fresh
-
 REREAD_INTERVAL = 0.2  # seconds before a possibly stale read is repeated
 READ_VALID_SECONDS = 3.0  # a read justifies a write only for this long, because the peer may write a claim meanwhile
 CLAIM_WAIT_SECONDS = membership.POLL_SECONDS + 1.0  # time for the peer to detect a Corosync partition and claim
@@ -67,13 +62,15 @@ class View(NamedTuple):
     """What this node knows after a step."""
 
     error: ApiError | None  # of that step
-    has_found_peer: bool  # the result of PING or CHECK_MEMBERSHIP
+    peer_answers: bool  # the result of the latest PING
+    is_peer_member: bool  # the result of the latest CHECK_MEMBERSHIP
     reading: Reading
     peer: str
     is_fenced: bool
     trusts_mark: bool  # a mark by the watcher counts, because it has found no claim or the peer has stopped
     have_renewals_ended: bool  # see renewals.py
     has_api_errors: bool  # a call of this start was throttled or lost
+    follows_failed_start: bool
     has_tried_long: bool  # long enough to give way to a peer that could start instead
     seconds_spent: float
     seconds_left: float
@@ -86,13 +83,17 @@ class State(NamedTuple):
     step: str = BEGIN
     delay: float = 0.0  # the seconds to wait before the step
     failure: MoveError | None = None  # with FAILED
-    reads: str = BEFORE_ERRORS
+    with_routes: bool = False  # with REASSOCIATE: write the routes at the same time
+    accepts_stale_reads: bool = False  # any read counts, because none can be proven fresh
+    has_read_after_errors: bool = False  # a fresh read has followed the first EC2 error
     first: Association | None = None  # the first read that counted. No other association is ever replaced.
     last_id: str = ""  # the association ID of the last read that counted
-    method: str = ""  # REASSOCIATE or DISASSOCIATE, once one of them was tried
+    must_swap: bool = False  # only the compare-and-swap may be used from now on
+    may_renew_mark: bool = False  # each REASSOCIATE allows one renewal of an expired mark
     restarts: int = 0  # how often an error has led to another read
     retries: int = 0  # of the current write
-    earlier_error: ApiError | None = None  # of the previous step, if the current one decides whether it matters
+    mark_error: ApiError | None = None  # why the latest READ_FRESH failed
+    denial: ApiError | None = None  # with ASSOCIATE: IAM's refusal of the DISASSOCIATE before it
 
 
 def decide(state: State, view: View) -> State:
@@ -124,25 +125,30 @@ def _read_fresh(state: State, view: View, delay: float = 0.0) -> State:
 
 
 def _has_new_errors(state: State, view: View) -> bool:
-    return view.has_api_errors and state.reads == BEFORE_ERRORS
+    return view.has_api_errors and _error_needs_fresh_read(state)
+
+
+def _error_needs_fresh_read(state: State) -> bool:
+    """Return whether an EC2 error calls for a fresh read. The first does, because it may have delayed a claim too."""
+    return not (state.has_read_after_errors or state.accepts_stale_reads)
 
 
 def _after_read(state: State, view: View) -> State:
     if state.step == READ and not _is_reliable(state, view):
         return _read_fresh(state, view)
     if state.step == READ_FRESH:
-        state = state._replace(reads=AFTER_ERRORS if view.has_api_errors else BEFORE_ERRORS)
-    if state.step == READ_WITHOUT_MARK and state.earlier_error is not None:
+        state = state._replace(accepts_stale_reads=False, has_read_after_errors=view.has_api_errors)
+    if state.step == READ_WITHOUT_MARK and state.mark_error is not None:
         # If only the mark fails, waiting for it could prevent the failover for good.
         if not (view.is_fenced or view.peer == STOPPED or view.have_renewals_ended):
-            return _restart(state, view, state.earlier_error)
-        state = state._replace(reads=STALE)
+            return _restart(state, view, state.mark_error)
+        state = state._replace(accepts_stale_reads=True)
     return _evaluate(state, view)
 
 
 def _is_reliable(state: State, view: View) -> bool:
     """Return whether a plain read counts. The watcher's mark saves the first one a write."""
-    if state.reads == STALE:
+    if state.accepts_stale_reads:
         return True
     if _has_new_errors(state, view):
         return False
@@ -158,7 +164,7 @@ def _evaluate(state: State, view: View) -> State:
     is_repeated = seen.association_id == state.last_id
     state = state._replace(first=first, last_id=seen.association_id, retries=0)
     if reading.is_here:
-        return _go(state, CONFIRM if state.reads == STALE else DONE)
+        return _go(state, CONFIRM if state.accepts_stale_reads else DONE)
     if reading.location == UNASSOCIATED:
         return _associate(state)
     if seen.association_id == first.association_id:
@@ -166,7 +172,7 @@ def _evaluate(state: State, view: View) -> State:
     if not is_repeated:  # a single read may be stale, and show an earlier holder
         return _read_later(state, view, REREAD_INTERVAL, "a second read of the association")
     # Without a mark, the watcher needs time to see the new association too, or the next start would replace it.
-    delay = min(PEEK_SECONDS + 1.0, view.seconds_left) if state.reads == STALE else 0.0
+    delay = min(PEEK_SECONDS + 1.0, view.seconds_left) if state.accepts_stale_reads else 0.0
     return _fail(state, f"lost the race: {seen}", "LostRace", delay)
 
 
@@ -186,12 +192,12 @@ def _check_peer(state: State, view: View, delay: float = 0.0) -> State:
 
 def _after_peer_check(state: State, view: View) -> State:
     if state.step == PING:
-        if view.has_found_peer:
+        if view.peer_answers:
             return _yield(state, view, "that node answers probes, so it is active")
         return _check_claim(state, view)
-    if view.peer == SPLIT and view.has_found_peer:  # it then withdraws its claim
+    if view.peer == SPLIT and view.is_peer_member:  # it then withdraws its claim
         return _yield(state, view, "that node has rejoined the cluster, and may be active")
-    if view.peer == STOPPED and not view.has_found_peer:
+    if view.peer == STOPPED and not view.is_peer_member:
         return _yield(state, view, "that node has claimed it, so it is active")
     return _take(state, view)
 
@@ -211,16 +217,23 @@ def _check_claim(state: State, view: View, delay: float = 0.0) -> State:
 def _take(state: State, view: View, delay: float = 0.0) -> State:
     if view.reading.age > READ_VALID_SECONDS:
         return _restart(state, view, ApiError("Timeout", "the association was read too long ago"))
-    is_fresh = view.reading.is_marked and state.reads != STALE
-    if state.method == REASSOCIATE and not is_fresh:
-        # Renew the expired mark. The compare-and-swap could free the address, and then fail to take it in the same way.
-        return _read_fresh(state._replace(method=""), view, delay)
-    method = REASSOCIATE if is_fresh and state.method != DISASSOCIATE else DISASSOCIATE
-    return _go(state._replace(method=method), method, delay)
+    if state.must_swap:
+        return _go(state, DISASSOCIATE, delay)
+    if view.reading.is_marked and not state.accepts_stale_reads:
+        return _reassociate(state, view, delay)
+    if state.may_renew_mark:  # the compare-and-swap could free the address, and then fail as the reassociation did
+        return _read_fresh(state._replace(may_renew_mark=False), view, delay)
+    return _go(state._replace(must_swap=True), DISASSOCIATE, delay)
+
+
+def _reassociate(state: State, view: View, delay: float) -> State:
+    is_likely_to_fail = view.follows_failed_start or view.has_api_errors
+    with_routes = view.reading.location == WITH_PEER and not is_likely_to_fail
+    return _go(state._replace(with_routes=with_routes, may_renew_mark=True), REASSOCIATE, delay)
 
 
 def _associate(state: State, denial: ApiError | None = None) -> State:
-    return _go(state._replace(retries=0, earlier_error=denial), ASSOCIATE)
+    return _go(state._replace(retries=0, denial=denial), ASSOCIATE)
 
 
 # --- errors
@@ -228,7 +241,7 @@ def _associate(state: State, denial: ApiError | None = None) -> State:
 
 def _after_error(state: State, view: View, error: ApiError) -> State:
     if state.step == READ_FRESH:
-        return _go(state._replace(earlier_error=error), READ_WITHOUT_MARK)
+        return _go(state._replace(mark_error=error), READ_WITHOUT_MARK)
     if state.step == REASSOCIATE:
         return _after_failed_reassociation(state, view, error)
     if state.step == DISASSOCIATE:
@@ -240,7 +253,7 @@ def _after_error(state: State, view: View, error: ApiError) -> State:
 
 def _after_failed_reassociation(state: State, view: View, error: ApiError) -> State:
     if error.stale:  # EC2 objects to the peer's association or instance, so that association must end first
-        return _restart(state._replace(method=DISASSOCIATE), view, error)
+        return _restart(state._replace(must_swap=True), view, error)
     return _take_again(state, view, error)
 
 
@@ -255,7 +268,7 @@ def _after_failed_disassociation(state: State, view: View, error: ApiError) -> S
 
 def _take_again(state: State, view: View, error: ApiError) -> State:
     """Repeat a write that a busy EC2 has rejected. A read before each attempt would take the longest."""
-    if error.busy and (view.is_fenced or state.reads != BEFORE_ERRORS):
+    if error.busy and (view.is_fenced or not _error_needs_fresh_read(state)):
         delay = view.backoff(state.retries + 1)
         if delay < min(READ_VALID_SECONDS - view.reading.age, view.seconds_left):
             return _check_peer(state._replace(retries=state.retries + 1), view, delay)
@@ -268,8 +281,8 @@ def _after_failed_association(state: State, view: View, error: ApiError) -> Stat
         delay = view.backoff(state.retries + 1)
         if delay < view.seconds_left:
             return _go(state._replace(retries=state.retries + 1), ASSOCIATE, delay)
-    if error.stale and state.earlier_error is not None:
-        return _restart(state, view, state.earlier_error)
+    if error.stale and state.denial is not None:
+        return _restart(state, view, state.denial)
     return _restart(state, view, error)
 
 

@@ -13,22 +13,19 @@ from typing import TYPE_CHECKING, Any, Protocol
 from _evernat_core.api import ApiError
 from evernat.aws.responses import STALE_SECONDS
 from evernat.resources.eip import claim_tags, late_writes, takeover
-from evernat.resources.eip.association import HERE, UNASSOCIATED, Association
-from evernat.resources.eip.client import CALL_SECONDS, retry_delay
+from evernat.resources.eip.association import Association
+from evernat.resources.eip.client import CALL_SECONDS, WRITE_SECONDS, retry_delay
 from evernat.resources.eip.renewals import Renewals
 from evernat.resources.eip.takeover import Reading, State, View
 from evernat.state import failed_starts
 from evernat.state.flags import PEER_UP, UNCLAIMED, UNRENEWED, Flag
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
-
     from evernat.resources.eip.dependencies import Dependencies
     from evernat.resources.eip.route_mover import RouteMover
     from evernat.resources.eip.settings import Settings
     from evernat.util.deadline import Deadline
 
-TAKE_SECONDS = 3.0  # timeout of the call that ends the peer's association, unless EC2 is slow
 # If the peer could start instead, a start gives up after this many seconds of errors. The limit grows with each start.
 GIVE_WAY_SECONDS = 5.0
 MARK_CALLS = 3  # the calls from the watcher's mark to the end of the start's first read
@@ -86,17 +83,20 @@ class TakeoverLoop:
         # A switchover request can cause a start before the watcher has read the claim. An earlier mark proves nothing.
         self._trusts_mark = self._peer.state == takeover.STOPPED or Flag(settings.service_id, UNCLAIMED).is_set()
         is_unrenewed = Flag(settings.service_id, UNRENEWED).is_set()
-        self._state = State(reads=takeover.STALE if is_unrenewed else takeover.BEFORE_ERRORS)
+        self._state = State(accepts_stale_reads=is_unrenewed)
         self._renewals = Renewals()
         self._backoff = partial(retry_delay, rng=random.Random())
         self._seen = Association(settings.allocation_id)
         self._read_at = 0.0
-        self._has_found_peer = False
+        self._peer_answers = False
+        self._is_peer_member = False
 
     def run(self, is_fenced: bool, until: Deadline) -> Association:
         """Associate the Elastic IP with this node, and return the first read. Raise MoveError."""
         give_way = until.part(failed_starts.step_timeout(GIVE_WAY_SECONDS, self._mover.failed))
-        self._state = State(reads=self._state.reads)
+        self._state = State(
+            accepts_stale_reads=self._state.accepts_stale_reads, has_read_after_errors=self._state.has_read_after_errors
+        )
         error = None
         while True:
             state = self._enter(takeover.decide(self._state, self._view(error, is_fenced, until, give_way)))
@@ -113,13 +113,15 @@ class TakeoverLoop:
     def _view(self, error: ApiError | None, is_fenced: bool, until: Deadline, give_way: Deadline) -> View:
         return View(
             error=error,
-            has_found_peer=self._has_found_peer,
+            peer_answers=self._peer_answers,
+            is_peer_member=self._is_peer_member,
             reading=self._reading(),
             peer=self._peer.state,
             is_fenced=is_fenced,
             trusts_mark=self._trusts_mark,
             have_renewals_ended=self._renewals.have_ended,
             has_api_errors=self._deps.api_health.errors > 0,
+            follows_failed_start=self._mover.failed > 0,
             has_tried_long=give_way.left() <= 0,
             seconds_spent=until.spent(),
             seconds_left=until.left(),
@@ -144,8 +146,8 @@ class TakeoverLoop:
 
     def _enter(self, state: State) -> State:
         """Log a new state, and wait for its delay."""
-        if state.reads == takeover.STALE and self._state.step == takeover.READ_WITHOUT_MARK:
-            reason = f"continuing with EC2 reads that may be stale: {self._state.earlier_error}"
+        if state.accepts_stale_reads and self._state.step == takeover.READ_WITHOUT_MARK:
+            reason = f"continuing with EC2 reads that may be stale: {self._state.mark_error}"
             self._mover.log("warning", reason=reason)
         self._mover.log("debug", step=state.step, seen=str(self._seen))
         if state.delay:
@@ -164,17 +166,17 @@ class TakeoverLoop:
     def _perform(self, state: State, until: Deadline) -> None:
         """Carry out a step. Raise ApiError."""
         timeout = min(CALL_SECONDS, until.left())
-        take_timeout = min(timeout, self._deps.api_health.overdue_after(TAKE_SECONDS))
+        take_timeout = min(timeout, self._deps.api_health.overdue_after(WRITE_SECONDS))
         if state.step in (takeover.READ, takeover.READ_WITHOUT_MARK):
             self._read(timeout)
         elif state.step == takeover.READ_FRESH:
             self._read_fresh(until)
         elif state.step == takeover.PING:
-            self._has_found_peer = self._deps.answers()
+            self._peer_answers = self._deps.answers()
         elif state.step == takeover.CHECK_MEMBERSHIP:
-            self._has_found_peer = self._peer.is_member()
+            self._is_peer_member = self._peer.is_member()
         elif state.step == takeover.REASSOCIATE:
-            self._reassociate(take_timeout)
+            self._reassociate(take_timeout, state.with_routes)
         elif state.step == takeover.DISASSOCIATE:
             self._disassociate(take_timeout)
         elif state.step == takeover.ASSOCIATE:
@@ -196,32 +198,27 @@ class TakeoverLoop:
             self._seen = self._mover.read_fresh(attempt, unmarked_wait)
         self._read_at = self._deps.clock.now()
 
-    def _reassociate(self, timeout: float) -> None:
+    def _reassociate(self, timeout: float, with_routes: bool) -> None:
         interface_id, private_ip = self._address
-        is_from_peer = self._seen.private_ip == self._settings.peer_ip
-        if is_from_peer and not (self._mover.failed or self._deps.api_health.errors):  # else the call may well fail
+        if with_routes:
             self._mover.routes.write_early(self._seen.interface_id)
         self._log_write(step="associate", interface=interface_id, address=private_ip)
-        with self._mover.timing("associate"), self._recording_late_write(HERE):
-            self._client.reassociate(interface_id, private_ip, timeout)
+        try:
+            with self._mover.timing("associate"):
+                self._client.reassociate(interface_id, private_ip, timeout)
+        except ApiError as error:
+            if error.lost:
+                late_writes.record(self._settings.allocation_id)
+            raise
 
     def _disassociate(self, timeout: float) -> None:
         self._log_write(step="disassociate")
-        with self._mover.timing("disassociate"), self._recording_late_write(UNASSOCIATED):
+        with self._mover.timing("disassociate"):
             self._client.disassociate(self._seen.association_id, timeout)
 
     def _log_write(self, **fields: str) -> None:
         seen = self._seen
         self._mover.log("notice", **fields, association=seen.association_id, previous=seen.instance_id or None)
-
-    @contextlib.contextmanager
-    def _recording_late_write(self, location: str) -> Iterator[None]:
-        try:
-            yield
-        except ApiError as error:
-            if error.lost:
-                late_writes.record(self._settings.allocation_id, location)
-            raise
 
     def _associate(self, timeout: float, is_retry: bool) -> None:
         interface_id, private_ip = self._address

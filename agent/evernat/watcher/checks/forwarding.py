@@ -53,6 +53,7 @@ class SilenceDetector:
 
     def __init__(self) -> None:
         self.is_over = True  # the silence has ended: a client got a reply, or there are no counters
+        self.is_silent = False  # the latest result of `take`
         self._since: float | None = None
         self._asked = self._answered = 0
 
@@ -61,13 +62,15 @@ class SilenceDetector:
         found = COUNTERS_PATTERN.search(counters)
         if found is None:  # an earlier release's rules have no counters
             self.is_over, self._since = True, None
+            self.is_silent = False
             return False
         asked, answered = map(int, found.groups())
         is_new = self._since is None or asked < self._asked
         self.is_over = answered > (0 if is_new else self._answered)
         if self._since is None or is_new or self.is_over:
             self._since, self._asked, self._answered = now, asked, answered
-        return now - self._since >= SILENT_SECONDS and asked - self._asked >= MIN_SYNS
+        self.is_silent = now - self._since >= SILENT_SECONDS and asked - self._asked >= MIN_SYNS
+        return self.is_silent
 
     def forget(self) -> None:
         """Restart the period after a trace found no problem."""
@@ -179,6 +182,11 @@ class Forwarding:
     def diagnosis(self) -> str:
         """Why clients get no replies, or "" if no cause is known."""
         return self._found[0] if self._found else ""
+
+    @property
+    def is_outage(self) -> bool:
+        """Whether a trace has failed and no connection attempt gets a reply. With a mere diagnosis, some may."""
+        return bool(self._found) and self._silence.is_silent
 
     def tick(self, here: bool) -> None:
         """Collect the last poll's result and start the next if it is due. `here` is whether this node is active."""

@@ -7,9 +7,11 @@ optional `path_targets`. The nodes then agree through the Pacemaker node attribu
 
 1. The active node reports FAILING or LOST, and records the failure (state/path_failure.py).
 2. The standby reports GOOD if standby_path.py finds no objection. With such a record, it first waits (RetryWait).
-3. The active node confirms that it still fails, and releases the service.
+3. The active node confirms that it still fails, and releases the service. To a standby with a record, it does so only
+   while no client gets replies.
 
-An outage that the standby can see thus causes no failover, and a fault that follows the traffic causes fewer and fewer.
+An outage that the standby can see thus causes no failover, and a check that fails while clients work causes one. An
+outage that follows the traffic causes fewer and fewer.
 Without `path_targets`, a healthy cluster sends no probes and has no such attribute.
 """
 
@@ -248,6 +250,7 @@ class UplinkCheck:
         self._fails_over = fails_over
         self._here: bool | None = None
         self._diagnosis = ""
+        self._is_outage = False
         self._due = 0.0
         self._background: Background[Round] = Background()
         self._last: Round | None = None  # since this node became active or standby
@@ -261,12 +264,14 @@ class UplinkCheck:
     def may_fail_back(self) -> bool:
         return self._last is not None and not self._last.has_failed and self._health.value != LOST
 
-    def tick(self, here: bool, diagnosis: str = "", peer_is_active: bool = False) -> bool:
+    def tick(self, here: bool, diagnosis: str = "", peer_is_active: bool = False, is_outage: bool = False) -> bool:
         """Return whether this node is releasing the service or has just done so.
 
         diagnosis: why the active node's clients get no replies, or "".
+        is_outage: that applies to all of them.
         """
         now = self._now()
+        self._is_outage = is_outage
         self._health.place(here, now)
         if peer_is_active and not here:
             self._health.end_release()
@@ -327,6 +332,8 @@ class UplinkCheck:
         is_suspected = self._is_diagnosed and self._health.may_give_up(now, is_diagnosed=True)
         has_asked = self.attribute.settled in (LOST, FAILING)
         if not ((is_confirmed or is_suspected) and has_asked and node.peer_state() == GOOD) or node.is_maintained():
+            return False
+        if not self._is_outage and node.has_peer_failed():
             return False
         # The diagnosis may be from a shared outage that has just ended.
         return is_confirmed or (bool(node.trace()) and node.peer_state() == GOOD and node.has_standby())

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from evernat.pacemaker import maintenance
 from evernat.pacemaker.commands import attrd, attribute_values
-from evernat.pacemaker.names import PATH
+from evernat.pacemaker.names import PATH, PATH_FAILED
 from evernat.util.deadline import Deadline
 from evernat.util.lock import is_locked
 from evernat.watcher.checks import forwarding, standby_path
@@ -32,6 +32,10 @@ class UplinkNode:
     def peer_state(self) -> int | None:
         """Return the peer's attribute `path`, or None if it is unknown."""
         return self._of_peer(self._settings.attribute_like(PATH))
+
+    def has_peer_failed(self) -> bool:
+        """Return whether the peer has a record of a path failure."""
+        return self._of_peer(self._settings.attribute_like(PATH_FAILED)) == 1
 
     def has_standby(self) -> bool:
         """Return whether the peer is a cluster member that is not active, and no start or stop runs here."""

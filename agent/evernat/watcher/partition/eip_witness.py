@@ -19,7 +19,7 @@ from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from evernat.aws.hedging import HEDGE_SECONDS, ApiHealth
 from evernat.aws.imds import Metadata, find_instance_id
 from evernat.pacemaker import maintenance
-from evernat.resources.eip import routes
+from evernat.resources.eip import late_writes, routes
 from evernat.resources.eip.association import FOREIGN, HERE, UNASSOCIATED, WITH_PEER
 from evernat.resources.eip.claim_tags import UNMARKED_SECONDS
 from evernat.resources.eip.client import CALL_SECONDS, ROUTE_SECONDS, retry_delay
@@ -114,22 +114,22 @@ class Witness:
             self._log("notice", action="reconcile", step="associate", interface=self._interface_id, address=private_ip)
         return HERE
 
-    def return_address(self, locations: Sequence[str], is_standby: Callable[[], bool]) -> bool:
-        """Return the Elastic IP to the peer if a fresh read shows it in one of `locations`. Report whether it did."""
+    def return_address(self, is_standby: Callable[[], bool]) -> bool:
+        """Return the Elastic IP to the peer if a fresh read shows it on this node. Report whether it did."""
         client, peer_id = self._connect(health=ApiHealth()), self._settings.peer_interface_id
-
-        def is_misplaced(seen: Association) -> bool:
-            return seen.location(self._settings.private_ip, self._peer_ip) in locations
-
-        if not peer_id or not is_misplaced(client.describe(CALL_SECONDS)):
+        addresses = self._settings.private_ip, self._peer_ip
+        if not peer_id or client.describe(CALL_SECONDS).location(*addresses) == WITH_PEER:
             return False
-        if cutover.pending() or self._is_in_maintenance() or client.is_replaced(peer_id, self._peer_ip):
+        is_operators = cutover.pending() or self._last_known.is_bypassed() or self._is_in_maintenance()
+        if is_operators or client.is_replaced(peer_id, self._peer_ip):
+            late_writes.forget(client.allocation_id)
             return False
-        seen = _describe_consistent(client, _instance_id())
-        if not (is_misplaced(seen) and is_standby()):
+        location = _describe_consistent(client, _instance_id()).location(*addresses)
+        if location in (FOREIGN, UNASSOCIATED):  # the peer has lost it to an operator, and not to this node
+            late_writes.forget(client.allocation_id)
+        if location != HERE or not is_standby():
             return False
-        move = client.reassociate if seen.association_id else client.associate
-        move(peer_id, self._peer_ip, CALL_SECONDS)
+        client.reassociate(peer_id, self._peer_ip, CALL_SECONDS)
         self._log("warning", action="reconcile", step="associate", interface=peer_id, address=self._peer_ip)
         return True
 

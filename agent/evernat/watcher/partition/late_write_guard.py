@@ -41,9 +41,8 @@ class LateWriteGuard:
         self._standby_at = now if is_standby else -math.inf
         if is_standby and now >= self._due and self._queries.is_idle:
             self._due = now + POLL_SECONDS
-            locations = late_writes.expected_locations(self._allocation_id)
-            if locations and not self._is_starting():
-                self._queries.begin(lambda: self._witness.return_address(locations, self._is_still_standby), now)
+            if late_writes.is_expected(self._allocation_id) and not self._is_starting():
+                self._queries.begin(lambda: self._witness.return_address(self._is_still_standby), now)
 
     def _is_still_standby(self) -> bool:
         return time.monotonic() - self._standby_at < SUSPECT_SECONDS and not self._is_starting()

@@ -122,7 +122,7 @@ class Rounds:
         self.answered = True
         self.other_is_good = False
         self.trouble: Exception | None = None
-        self.node = Mock(service_id="eni-1", is_maintained=lambda: False)
+        self.node = Mock(service_id="eni-1", is_maintained=lambda: False, has_peer_failed=lambda: False)
         self.node.peer_state.side_effect = lambda: uplink.GOOD if self.other_is_good else None
         self.attribute: Any = FakeAttribute()
         state = uplink.UplinkState(holddown)

@@ -63,6 +63,9 @@ class Node:
     def peer_state(self) -> int | None:
         return self.peer.path.attribute.settled if self.cluster.is_joined else None
 
+    def has_peer_failed(self) -> bool:
+        return bool(path_failure.read(self.peer.service_id))
+
     def has_standby(self) -> bool:
         return self.cluster.is_joined
 
@@ -104,7 +107,7 @@ class Cluster:
                 self.active.answered += self.active.forwards and self.servers_respond
             for node in (self.a, self.b):
                 here = node is self.active
-                releases = node.path.tick(here, node.forwarding.diagnosis)
+                releases = node.path.tick(here, node.forwarding.diagnosis, False, node.forwarding.is_outage)
                 node.forwarding.tick(here)
                 node.failback.tick(here, not here, node is self.a and node.path.may_fail_back)
                 if self.can_move and (releases if here else node.failback.attribute.written):
@@ -276,3 +279,13 @@ def test_releases_that_move_nothing_back_off(start: Start) -> None:
     cluster.a.forwards = cluster.can_move = False
     cluster.run(1200)
     assert give_up.call_count == 5
+
+
+def test_a_node_that_has_recovered_is_soon_tried_again_after_its_next_failure(start: Start) -> None:
+    cluster = start()
+    cluster.a.forwards = cluster.b.forwards = False
+    cluster.run(2000)
+    cluster.a.forwards = True
+    moves = cluster.run(1500)
+    cluster.a.forwards = False
+    assert cluster.run(180) >= moves + 2

@@ -29,5 +29,6 @@ def test_only_the_peer_counts(monkeypatch: pytest.MonkeyPatch, succeeded: bool, 
     assert (NODE.peer_state(), NODE.has_standby()) == (value, value == 1)
     asked = [" ".join(each.args[0]) for each in attrd.call_args_list]
     assert asked == ["--name path-nat-b --query --all", "--name barred-nat-b --query --all"]
+    assert (NODE.has_peer_failed(), attrd.call_args.args[0][1]) == (value == 1, "path-failed-nat-b")
     with Lock("eipalloc-1", Deadline(1), "start"):
         assert not NODE.has_standby()

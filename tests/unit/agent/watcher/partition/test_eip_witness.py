@@ -29,7 +29,7 @@ def witness_with(*responses, **settings):
     ec2 = Mock()
     ec2.ask.side_effect = [fromstring(f"<r>{each}</r>") if isinstance(each, str) else each for each in responses]
     witness = Witness(Mock(elastic_ip="eipalloc-1", interface_id="eni-1", private_ip="10.0.1.4", **settings), Mock())
-    witness._connect = lambda: Client(ec2, "eipalloc-1")
+    witness._connect = lambda **_options: Client(ec2, "eipalloc-1")
     return witness, ec2.ask
 
 
@@ -39,6 +39,17 @@ def test_a_free_address_does_not_displace_the_one_that_an_operator_put_in_its_pl
         <privateIpAddress>{private_ip}</privateIpAddress>"""
     witness, _ask = witness_with(ADDRESS.format(""), ADDRESS.format(other), ASSOCIATED)
     assert witness.reconcile_address(unconfirmed=True, may_reclaim=True) == location
+
+
+@pytest.mark.parametrize("obstacle", ["", "cutover", "maintenance", "start"])
+def test_only_an_undisturbed_standby_returns_the_address(monkeypatch, obstacle):
+    witness, ask = witness_with(OWN, "", OWN, ASSOCIATED, peer_interface_id="eni-2", peer_ip="10.0.1.5")
+    monkeypatch.setattr(eip_witness, "_instance_id", Mock())
+    monkeypatch.setattr(eip_witness, "_describe_consistent", lambda client, _id: client.describe(1))
+    monkeypatch.setattr(eip_witness.cutover, "pending", lambda: obstacle == "cutover")
+    monkeypatch.setattr(eip_witness.maintenance, "is_on", lambda _resource: obstacle == "maintenance")
+    witness.return_address(lambda: obstacle != "start")
+    assert (ask.call_args.args[0]["Action"] == "AssociateAddress") == (not obstacle)
 
 
 def test_a_failing_table_does_not_block_the_others():
