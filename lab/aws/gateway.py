@@ -251,7 +251,7 @@ class Gateway:
 
     def _carry_out(self, request: Request, caller: Caller) -> Reply:
         reading = request.action.startswith(READING) and request.service != "s3"  # which is always up to date
-        lags = request.service in stale.SERVICES
+        lags = stale.lags(request.service, request.action, request.environ.get("HTTP_USER_AGENT", ""))
 
         def act() -> Reply:
             self._world.is_dry_run = request.is_dry_run

@@ -27,6 +27,16 @@ SERVICES = ("ec2", "autoscaling", "cloudformation", "iam")  # those whose reads 
 THREADING_TYPES = (threading.Event, type(threading.Lock()), type(threading.RLock()))
 
 
+def lags(service: str, action: str, user_agent: str) -> bool:
+    """Return whether a read is stale, or a write becomes visible late.
+
+    Terraform's provider reads a new group or hook only once, and fails if it is missing. No public report shows that
+    failure, so it sees them at once.
+    """
+    is_read_once = action in ("DescribeAutoScalingGroups", "DescribeLifecycleHooks")
+    return service in SERVICES and not (is_read_once and "terraform-provider-aws" in user_agent)
+
+
 class _Pickler(pickle.Pickler):
     def reducer_override(self, value: Any) -> Any:
         if isinstance(value, THREADING_TYPES):  # only the live account has transitions
