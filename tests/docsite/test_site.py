@@ -62,6 +62,7 @@ def phone():
     [
         ("bypass", "docs/troubleshooting.html"),
         ("conntrack", "docs/configuration.html"),
+        ("RouteAlreadyExists", "docs/migration-terraform.html"),
         ("rollback", "docs/upgrading.html"),
     ],
 )

@@ -60,7 +60,7 @@ module "nat" {
   zones = {
     a = {
       subnet_id    = module.vpc.public_subnets[0]
-      route_tables = { private = module.vpc.private_route_table_ids[0] }
+      route_tables = { for number, id in module.vpc.private_route_table_ids : "private-${number}" => id }
     }
   }
 

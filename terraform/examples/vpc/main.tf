@@ -31,10 +31,14 @@ module "vpc" {
 }
 
 module "nat" {
-  source          = "../.."
-  failover        = "elastic_ip" # cannot be changed later: omit it for a cluster that was created without it
-  subnet_ids      = [module.vpc.public_subnets[0]]
-  route_table_ids = module.vpc.private_route_table_ids
+  source   = "../.."
+  failover = "elastic_ip" # cannot be changed later: omit it for a cluster that was created without it
+  zones = {
+    a = {
+      subnet_id    = module.vpc.public_subnets[0]
+      route_tables = { for number, id in module.vpc.private_route_table_ids : "private-${number}" => id }
+    }
+  }
 }
 
 output "public_ip" {

@@ -41,7 +41,7 @@ module "nat" {
   zones = {
     for index, az in local.azs : az => {
       subnet_id    = module.vpc.public_subnets[index]
-      route_tables = { private = module.vpc.private_route_table_ids[index] }
+      route_tables = { for number, id in module.vpc.private_route_table_ids : "private-${number}" => id if number % length(module.vpc.azs) == index }
     }
   }
 }

@@ -62,10 +62,10 @@ class Migration:
         self.edit(*steps)
         self.tofu.apply()
 
-    def safe_step(self, step, check_options=""):
+    def safe_step(self, *steps, check_options=""):
         """Apply a step with the manual's commands, which write its moved blocks."""
-        self.edit(step)
-        return self.observe(lambda: migration.apply_safely(self.tofu, step, check_options))
+        self.edit(*steps)
+        return self.observe(lambda: migration.apply_safely(self.tofu, steps[-1], check_options))
 
     def observe(self, action):
         """Return what each client experiences during an action, and until its last AWS call has taken effect."""
@@ -153,7 +153,7 @@ def test_from_one_gateway_through_a_bypass_and_back(tmp_path):
         kept, temporary = [seen.addresses[0] for seen in added], [run.elastic_ip("nat-a")] * 2
         check_undisturbed(added, kept)
         check_cutover(run.safe_step("switch"), kept, temporary)
-        check_cutover(run.safe_step("reuse", f"--release {temporary[0]}"), temporary, kept)
+        check_cutover(run.safe_step("reuse", check_options=f"--release {temporary[0]}"), temporary, kept)
         run.check_settled(elastic_ips=3)
 
         print("An apply that changes the instances' settings keeps the bypass.")
@@ -191,17 +191,17 @@ def test_from_a_nat_instance_to_one_az_and_then_to_several(tmp_path, failover):
         kept = [run.egress_ip] * 2
 
         lab.aws.settings.elastic_ip_quota = 3
-        check_cutover(run.step("instance"), kept, kept)
+        check_cutover(run.safe_step("instance"), kept, kept)
         lab.ec2.terminate_instances(InstanceIds=[old.instance_id])
-        check_undisturbed(run.step("instance_gone"), kept)
+        check_undisturbed(run.safe_step("instance_gone"), kept)
         run.check_settled(elastic_ips=3)
 
         lab.aws.settings.elastic_ip_quota = 6
-        seen = run.step("hand_over", "several_zones")
+        seen = run.safe_step("hand_over", "several_zones")
         addresses = [kept[0], run.elastic_ip("egress-b")]
         check_cutover(seen, kept, addresses)
         check_undisturbed(run.observe(lambda: run.crash_active("nat")), addresses)
-        check_undisturbed(run.step("old_gone"), addresses)
+        check_undisturbed(run.safe_step("old_gone"), addresses)
         run.check_settled(elastic_ips=4)
 
 
@@ -217,10 +217,10 @@ def test_from_a_released_floating_eni_to_elastic_ip_failover(tmp_path):
         run.cluster.use_module()
         check_undisturbed(run.step(), kept)
 
-        check_cutover(run.step("hand_over", "one_zone"), kept, kept)
+        check_cutover(run.safe_step("hand_over", "one_zone"), kept, kept)
         assert run.tofu.changes() == ""
         check_undisturbed(run.observe(lambda: run.crash_active("nat")), kept)
-        check_undisturbed(run.step("old_gone"), kept)
+        check_undisturbed(run.safe_step("old_gone"), kept)
         run.check_settled(elastic_ips=3)
 
         print("A new subnet has NAT without a rollout, and the new cluster fails over with its connections.")

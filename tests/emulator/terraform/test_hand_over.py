@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from lab import ROOT
 from tests.support.terraform import migration
 from tests.support.terraform.deployment import Deployment, deployment
 
@@ -17,15 +18,14 @@ HANDED_OVER = ("hand_over", "one_zone")
 FAILOVER_CALLS = re.compile("AssociateAddress|DisassociateAddress|ReplaceRoute")
 
 
-def write(root: Deployment, *steps: str, is_reversed: bool = False) -> None:
+def write(root: Deployment, *steps: str) -> None:
     repairs = '  settings = { cluster_repair_drift = ["route", "elastic_ip"] }\n'
     text = migration.configuration(migration.VPC + migration.OLD_CLUSTER, steps, repairs)
     if steps:
         text = text.replace(migration.EGRESS_IP, root.state()['aws_eip.nat["nat"]']["public_ip"])
-    if is_reversed:
-        text = re.sub(r"from = (.+)\n  to   = (.+)", r"from = \2\n  to   = \1", text)
     root.tofu.folder.joinpath("main.tf").write_text(text.replace(migration.SOURCE, "../terraform"))
     root.tofu("init", "-no-color")
+    root.tofu.shell(migration.commands("plan"))
 
 
 def may_move(root: Deployment) -> list[str]:
@@ -38,6 +38,7 @@ def test_terraform_never_moves_or_releases_the_address_and_deletes_no_route(tmp_
     with deployment(tmp_path, elastic_ip_quota=5) as root:
         net = root.create_network(public=2, private=2)
         migration.write_stand_ins(tmp_path, net.public, net.tables)
+        (root.tofu.folder / "evernat").symlink_to(ROOT)  # for the plan check
         write(root)
         root.apply()
         address, mark = root.state()['aws_eip.nat["nat"]']["id"], root.aws.calls.mark()
@@ -53,7 +54,7 @@ def test_terraform_never_moves_or_releases_the_address_and_deletes_no_route(tmp_
         plan = root.plan(refresh=True)
         assert (plan.errors, plan.actions) == ([], {})
 
-        write(root, *HANDED_OVER, "hand_back", is_reversed=True)
+        write(root, *HANDED_OVER, "hand_back")
         root.apply()
         assert (holder(), {*root.routes().values()}, may_move(root)) == (new, {old}, ["nat"])
 

@@ -38,7 +38,7 @@ module "nat" {
   zones = {
     a = {
       subnet_id    = module.vpc.public_subnets[0]
-      route_tables = zipmap(["private-a", "private-b"], module.vpc.private_route_table_ids)
+      route_tables = { for number, id in module.vpc.private_route_table_ids : "old-${number}" => id }
     }
   }
 }
@@ -58,7 +58,7 @@ module "nat" {
     a = {
       subnet_id          = module.vpc.public_subnets[0]
       eip_allocation_ids = [aws_eip.egress.id]
-      route_tables       = zipmap(["private-a", "private-b"], module.vpc.private_route_table_ids)
+      route_tables       = { for number, id in module.vpc.private_route_table_ids : "old-${number}" => id }
     }
     b = { subnet_id = module.vpc.public_subnets[1], standby = true }
   }
@@ -78,7 +78,7 @@ module "fck_nat" {
   interface_id        = "%s"
   eip_allocation_ids  = [aws_eip.egress.id]
   update_route_tables = true
-  route_tables_ids    = zipmap(["private-a", "private-b"], module.vpc.private_route_table_ids)
+  route_tables_ids    = { for number, id in module.vpc.private_route_table_ids : "old-${number}" => id }
 }
 
 output "allocation_id" {
