@@ -29,6 +29,9 @@ def place_of(plan: Plan, nat: Nat) -> Place:
     regions = {_region_of(each) for each in related} - {""}
     regions = regions or {_region_of(each) for each in plan.existing()} - {""}
     vpc_id = next((each["vpc_id"] for each in related if each.get("vpc_id")), "")
+    vpc_ids = {each.get("vpc_id") for each in plan.existing(*LOCATED_TYPES)} - {None, ""}
+    if not vpc_id and len(vpc_ids) == 1:
+        vpc_id = str(vpc_ids.pop())
     return Place(min(regions) if len(regions) == 1 else "", vpc_id)
 
 
@@ -126,7 +129,7 @@ def _tables_of(nat: Nat, tables: Sequence[Json]) -> list[Json]:
     found = [_table_of(nat, each, tables) for each in nat.subnet_ids]
     if found and all(found):
         return found
-    return [each for each in dependents.in_use(tables) if not routes.internet_route_problem(each["Routes"])]
+    return dependents.possible_nat_tables(tables)
 
 
 def _without(clients: Iterable[str], ignored: Collection[str]) -> list[str]:

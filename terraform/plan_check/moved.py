@@ -19,9 +19,9 @@ def blocks(plan: Plan) -> list[str]:
 def _moves(plan: Plan) -> Iterator[tuple[Change, Change]]:
     """Yield each resource that would be destroyed, with the new resource that stands for it."""
     new_routes = {route_key(each.after): each for each in plan.added("aws_route")}
-    for old in plan.lost_routes():
-        if route_key(old.before) in new_routes:
-            yield old, new_routes[route_key(old.before)]
+    for key, old in plan.lost_routes():
+        if old.type == "aws_route" and key in new_routes:
+            yield old, new_routes[key]
 
     # Next to a gateway's address, the cluster's own is a temporary one.
     released = [each for each in released_addresses(plan) if each.actions == ["delete"]]

@@ -118,11 +118,15 @@ class Plan:
         """Return the NAT gateways that are created. One that has failed is tainted, and so is replaced."""
         return [each for each in self.of_type("aws_nat_gateway") if each.is_created]
 
-    def lost_routes(self) -> list[Change]:
-        """Return the default and NAT64 routes that are deleted from a table that stays."""
+    def lost_routes(self) -> list[tuple[RouteKey, Change]]:
+        """Return the default and NAT64 routes that are deleted from a table that stays, each with its resource."""
         gone = self.deleted_tables()
-        routes = ((each, *route_key(each.before)) for each in self.deleted("aws_route"))
-        return [each for each, table, destination in routes if destination in CLIENT_DESTINATIONS and table not in gone]
+        return [
+            ((table, destination), change)
+            for (table, destination), change, _before, after in self._route_changes()
+            if after is None or change.is_deleted
+            if destination in CLIENT_DESTINATIONS and table not in gone
+        ]
 
     def deleted_tables(self) -> set[str]:
         return {each.before["id"] for each in self.deleted("aws_route_table")}
@@ -149,8 +153,8 @@ class Plan:
                 stays = change.remains and route_key(change.after) == route_key(change.before)
                 yield route_key(change.before), change, change.before, change.after if stays else None
         for change in self.of_type(*TABLE_TYPES):
-            if change.actions == ["update"] and "route" in change.after:
-                after = {destination_of(each): each for each in change.after["route"] or ()}
+            if change.actions == ["update"]:  # routes that are known only after `apply` count as deleted
+                after = {destination_of(each): each for each in change.after.get("route") or () if each}
                 for before in change.before.get("route") or ():
                     destination = destination_of(before)
                     yield (change.before["id"], destination), change, before, after.get(destination)

@@ -17,10 +17,14 @@ from collections.abc import Collection, Iterator
 from _evernat_core import dependents
 from plan_check import state_tables, steps
 from plan_check.clusters import Cluster, clusters, is_of_cluster, released_addresses
-from plan_check.plan import Address, Change, Plan, allocation_ids, route_key
+from plan_check.plan import Address, Change, Plan, allocation_ids
 
 MANUAL = "docs/migration-terraform.md"
 FAILOVER_TAGS = ("evernat:serves", "evernat:asked", "evernat:bypass")
+INLINE_ROUTES_FIX = (
+    "A table with inline route blocks deletes every route that they do not list. First replace all of them with"
+    " aws_route resources, and import those."
+)
 LIST_ROUTE = re.compile(r"aws_route\.clients(_of_zone)?\[\d+\]")
 
 
@@ -80,9 +84,9 @@ def _losses(plan: Plan, releasable: Collection[str]) -> Iterator[str]:
                 f"{each.address} would release {address} permanently. Keep it with a moved block, or pass"
                 f" --release {address} if nobody needs it."
             )
-    for each in plan.lost_routes():
-        table, destination = route_key(each.before)
-        yield f"{each.address} would delete the route {destination} of {table}. Keep it with a moved block."
+    for (table, destination), each in plan.lost_routes():
+        fix = "Keep it with a moved block." if each.type == "aws_route" else INLINE_ROUTES_FIX
+        yield f"{each.address} would delete the route {destination} of {table}. {fix}"
 
 
 def _outages(plan: Plan) -> Iterator[str]:

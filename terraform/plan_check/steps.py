@@ -10,7 +10,7 @@ from typing import NamedTuple
 from _evernat_core import dependents
 from _evernat_core.routes import DEFAULT_ROUTE_CIDR
 from plan_check import state_tables
-from plan_check.clusters import Cluster, clusters
+from plan_check.clusters import Cluster, clusters, is_of_cluster
 from plan_check.plan import Address, Change, Plan, Rerouting, allocation_ids
 
 EVERYONE = (DEFAULT_ROUTE_CIDR,)
@@ -60,7 +60,8 @@ def retirements(plan: Plan) -> list[Retirement]:
     for cluster in clusters_losing_to_gateways(plan):
         found.append(Retirement(_current(cluster), "would lose its egress IP to a NAT gateway"))
     found += _retired_by_unknown_addresses(plan)
-    found += _deleted_instances_in_use(plan)
+    found += _deleted_instances(plan)
+    found += _disconnected_interfaces(plan)
     return [*{each.nat: each for each in found}.values()]
 
 
@@ -133,13 +134,35 @@ def _retired_by_unknown_addresses(plan: Plan) -> Iterator[Retirement]:
                     yield Retirement(_nat_with(plan, source), f"would lose its address to {cluster.module}")
 
 
-def _deleted_instances_in_use(plan: Plan) -> Iterator[Retirement]:
-    """Yield the instances and ENIs that are deleted although a route in the state still leads to them."""
+def _deleted_instances(plan: Plan) -> Iterator[Retirement]:
+    """Yield the deleted instances and ENIs that can forward. Only AWS knows all routes that lead to them."""
     tables = state_tables.current(plan)
-    for change in plan.deleted("aws_instance", "aws_network_interface"):
-        target_ids = frozenset({change.before.get("id", "")} - {""})
-        if unchanged(plan, dependents.routes_to(target_ids, tables)):
+    attachments = (each for eni in _forwarding_enis(plan) for each in eni.before.get("attachment") or ())
+    attached_to = {each.get("instance") for each in attachments}
+    for change in plan.deleted("aws_instance", "aws_spot_instance_request", "aws_network_interface"):
+        keys = ("id", "spot_instance_id", "primary_network_interface_id")
+        target_ids = frozenset(change.before[key] for key in keys if change.before.get(key))
+        can_forward = change.before.get("source_dest_check") is False or target_ids & attached_to
+        if can_forward or dependents.routes_to(target_ids, tables):
             yield Retirement(Nat(change.address, target_ids, (change.before.get("subnet_id", ""),)), "would be deleted")
+
+
+def _disconnected_interfaces(plan: Plan) -> Iterator[Retirement]:
+    """Yield the ENIs outside the clusters that lose their instance or their Elastic IP for good."""
+    kinds = ("aws_autoscaling_group", "aws_network_interface_attachment", "aws_eip_association", "aws_eip")
+    for change in plan.deleted(*kinds):
+        if change.remains or is_of_cluster(plan, change):
+            continue
+        interface_ids = [change.before.get("network_interface_id") or change.before.get("network_interface")]
+        if change.type == "aws_autoscaling_group" and change.module:  # the root module may have unrelated groups
+            interface_ids = [eni.before["id"] for eni in _forwarding_enis(plan) if eni.module == change.module]
+        for each in interface_ids:
+            if each and not cluster_with(plan, each) and each not in gateway_interface_ids(plan):
+                yield Retirement(_nat_with(plan, each), f"would lose {change.address}")
+
+
+def _forwarding_enis(plan: Plan) -> list[Change]:
+    return [each for each in plan.of_type("aws_network_interface") if each.before.get("source_dest_check") is False]
 
 
 def _successors(plan: Plan, rerouting: Rerouting) -> list[Nat]:
