@@ -3,9 +3,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Send a cluster's clients through one NAT gateway, without Ansible. See "Bypass the cluster" in docs/troubleshooting.md.
 # Set the two variables below. Then run this file, or paste it into bash, for example in CloudShell. It needs only the AWS CLI.
+# The gateway sends straight to the internet gateway, so it goes around any firewall behind the cluster.
 # shellcheck disable=SC2086 # lists of IDs are split into arguments
 CLUSTER=nat SUBNET=subnet-0123456789abcdef0 # a public subnet in a working AZ
 (
+  [ -n "${BASH_VERSION:-}" ] || { echo "These commands need bash. Run bash, and repeat them there." >&2; exit 1; }
   set -euo pipefail
   fail() { echo "$*" >&2; exit 1; }
   ec2() { AWS_PAGER='' aws ec2 "$@" --output text; }
@@ -45,7 +47,7 @@ CLUSTER=nat SUBNET=subnet-0123456789abcdef0 # a public subnet in a working AZ
   fi
 
   # Tag the cluster, so that it does not take the routes back, and move them.
-  WANTED=$(awk -v gateway="$GATEWAY" '{print $1, $2, gateway, "active"}' <<<"$ROUTES")
+  WANTED=$(echo "$ROUTES" | awk -v gateway="$GATEWAY" '{print $1, $2, gateway, "active"}')
   ID=$(enis "TagSet[] | [?Key=='evernat:bypass'] | [:1].Value")
   if [ -z "$ID" ] || [ "$ROUTES" != "$WANTED" ]; then
     ID=$(date -u +%Y%m%dT%H%M%SZ)
@@ -54,10 +56,10 @@ CLUSTER=nat SUBNET=subnet-0123456789abcdef0 # a public subnet in a working AZ
   fi
   echo "Waiting for $GATEWAY. A new gateway takes a few minutes."
   ec2 wait nat-gateway-available --nat-gateway-ids "$GATEWAY"
-  while read -r table destination target _; do
+  echo "$ROUTES" | while read -r table destination target _; do
     case $destination in pl-*) kind=prefix-list-id ;; *:*) kind=ipv6-cidr-block ;; *) kind=cidr-block ;; esac
     [ "$target" = "$GATEWAY" ] || ec2 replace-route --route-table-id "$table" "--destination-$kind" "$destination" --nat-gateway-id "$GATEWAY"
-  done <<<"$ROUTES"
+  done
 
   # Read the routes back. AWS can take a few seconds to show a change.
   for delay in 0 2 5 10; do

@@ -6,6 +6,7 @@
 # shellcheck disable=SC2086 # lists of IDs are split into arguments
 CLUSTER=nat VPC=vpc-0123456789abcdef0
 (
+  [ -n "${BASH_VERSION:-}" ] || { echo "These commands need bash. Run bash, and repeat them there." >&2; exit 1; }
   set -euo pipefail
   fail() { echo "$*" >&2; exit 1; }
   ec2() { AWS_PAGER='' aws ec2 "$@" --output text; }

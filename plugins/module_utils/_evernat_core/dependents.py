@@ -58,6 +58,11 @@ def in_use(tables: Iterable[AwsObject]) -> list[AwsObject]:
     return [table for table in tables if table.get("Associations")]
 
 
+def possible_nat_tables(tables: Iterable[AwsObject]) -> list[AwsObject]:
+    """Return the tables that the subnet of a working NAT could have."""
+    return [table for table in in_use(tables) if not routes.internet_route_problem(table["Routes"])]
+
+
 def table_of_gateway(gateway: AwsObject, tables: Iterable[AwsObject]) -> AwsObject:
     """Return the table that routes a NAT gateway's packets. A regional gateway has its own, and no subnet."""
     if gateway.get("SubnetId"):

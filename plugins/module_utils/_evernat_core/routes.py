@@ -93,6 +93,12 @@ def internet_route_problem(routes: Collection[AwsObject]) -> str:
     return f"sends {DEFAULT_ROUTE_CIDR} to {next_hop}{gone}, and not to an internet gateway"
 
 
+def middlebox(routes: Iterable[AwsObject]) -> str:
+    """Return the firewall endpoint, transit gateway or the like through which a NAT's subnet sends, or ""."""
+    next_hop = default_route_target(routes)
+    return "" if next_hop.startswith(("igw-", *NAT_ID_PREFIXES)) else next_hop
+
+
 def non_default_routes(routes: Iterable[AwsObject], interface_ids: Collection[str]) -> list[tuple[str, str]]:
     """Return (destination, ENI ID) for each non-default route to one of these ENIs."""
     targets = ((destination(each), field(each, "NetworkInterfaceId")) for each in routes)

@@ -154,16 +154,51 @@ def test_a_failure_names_what_is_billed(account: Gateways) -> None:
 
 def test_a_route_that_a_node_takes_back_is_written_again(account: Gateways, monkeypatch) -> None:
     account.build("elastic_ip")
-    answer, reads = account._answer, itertools.count()
-
-    def with_late_failover(api, operation, timeout, parameters):
-        if operation == "describe_route_tables" and next(reads) == 3:
-            account.ec2.replace_route(RouteTableId=account.table, NetworkInterfaceId=account.eni("nat-b"), **DEFAULT)
-        return answer(api, operation, timeout, parameters)
-
-    monkeypatch.setattr(account, "_answer", with_late_failover)
+    taken_back = {"RouteTableId": account.table, "NetworkInterfaceId": account.eni("nat-b"), **DEFAULT}
+    after_last_route(account, monkeypatch, lambda: account.ec2.replace_route(**taken_back))
     account.moved()
     assert account.targets() == [*account.gateways()] * 3
+
+
+@pytest.mark.parametrize("operation", ["bypass", "to_nat_gateways"])
+def test_a_gateway_that_dies_before_the_read_back_is_reported(account: Gateways, monkeypatch, operation: str) -> None:
+    account.build("elastic_ip")
+    after_last_route(account, monkeypatch, lambda: account.delete_gateway(*account.gateways()))
+    assert "no NAT" in account.move(operation)["msg"].splitlines()[0]
+
+
+def after_last_route(account: Gateways, monkeypatch, event) -> None:
+    """Cause an event as soon as all default and NAT64 routes are written, whether or not the action reads them back."""
+    answer, writes = account._answer, itertools.count(1)
+
+    def with_event(api, operation, timeout, parameters):
+        response = answer(api, operation, timeout, parameters)
+        if operation == "replace_route" and next(writes) == 2 * len(account.tables):
+            event()
+        return response
+
+    monkeypatch.setattr(account, "_answer", with_event)
+
+
+@pytest.mark.parametrize("has_gateway", [False, True])
+def test_a_bypass_goes_around_a_firewall_only_on_request_and_says_so(account: Gateways, has_gateway: bool) -> None:
+    """The cluster's subnet sends to a firewall endpoint. The other public subnets reach the internet directly."""
+    ec2, vpc_id = account.ec2, account.vpc.vpc_id
+    endpoint = ec2.create_vpc_endpoint(
+        VpcId=vpc_id, VpcEndpointType="GatewayLoadBalancer", ServiceName="firewall", SubnetIds=[account.subnets[1]]
+    )["VpcEndpoint"]["VpcEndpointId"]
+    table = account.aws.snapshot().subnets[account.subnets[0]].route_table_id
+    ec2.delete_route(RouteTableId=table, **DEFAULT)
+    ec2.create_route(RouteTableId=table, VpcEndpointId=endpoint, **DEFAULT)
+    account.build("elastic_ip")
+    direct = account.gateway(1)
+    if has_gateway:
+        account.gateway(0)
+
+    assert (account.moved()["warnings"], account.zones_in_use(), len(account.gateways())) == ([], [0] * 3, 2)
+    for options in ({"bypass_gateway_ids": direct}, {"bypass_subnet_ids": account.subnets[2]}, {}):
+        assert f"through {endpoint}, but" in account.moved(**options)["warnings"][0]
+    assert (account.moved(bypass_subnet_ids=account.subnets[0])["warnings"], account.zones_in_use()) == ([], [0] * 3)
 
 
 def test_a_cluster_whose_eni_was_deleted(account: Gateways) -> None:

@@ -144,3 +144,9 @@ def test_a_bypass_uses_only_gateways_that_reach_the_spokes(account: Gateways) ->
     account.add_spokes(1)
     account.moved(bypass_gateway_ids=gateway)
     assert account.targets() == [gateway] * 3
+
+
+def test_teardown_lists_every_route_that_it_breaks(account: Gateways) -> None:
+    account.build("elastic_ip")
+    table = account.add_table("198.18.0.0/15", NetworkInterfaceId=account.eni("nat-a"))
+    assert f"route 198.18.0.0/15 of {table}:" in str(account.run("nat_pair_removal", True, name="nat")["goes"])

@@ -67,6 +67,22 @@ def test_settings_of_another_place_change_nothing(account: Gateways) -> None:
             )
 
 
+def test_matching_tags_do_not_excuse_a_setting_that_matches_nothing(account: Gateways) -> None:
+    """Staging's settings, with production's credentials. Both accounts tag their subnets alike."""
+    account.build("elastic_ip")
+    shared, staging = {"tier": "nat"}, {"stage": "staging"}
+    account.ec2.create_tags(Resources=[account.subnets[0], *account.tables], Tags=[{"Key": "tier", "Value": "nat"}])
+    account.set(subnet_id="", route_table_ids=[], subnet_tags=shared, route_table_tags=shared)
+    own = {**account.variables}
+    for name, value in (("vpc_id", "vpc-0123456789abcdef0"), ("vpc_tags", staging), ("subnet_tags", staging)):
+        account.variables = {**own, f"provision_{name}": value}
+        for message in refusals(account):
+            assert f"provision_{name}" in message.partition("Check your AWS profile")[0]
+            assert "set provision_vpc_id" in message
+    account.set(vpc_id=account.vpc.vpc_id)  # the advice, for a subnet that has been deleted
+    assert (teardown(account)["changed"], account.elastic_ips()) == (True, set())
+
+
 def test_a_name_of_two_clusters_is_refused_until_the_user_chooses(account: Gateways) -> None:
     account.build("elastic_ip")
     other = OtherVpc(account)

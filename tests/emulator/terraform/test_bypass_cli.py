@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 import re
+import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -228,3 +229,10 @@ def test_the_cleanup_waits_for_the_last_route_and_removes_only_the_bypass(accoun
         assert [each["NatGatewayId"] for each in gateways if each["State"] != "deleted"] == [own_gateway]
         assert account.addresses() == kept
         assert account.bypass_tags() == set()
+
+
+@pytest.mark.parametrize("script", ["bypass.sh", "finish_bypass.sh"])
+def test_another_shell_is_named_as_the_problem(script: str, tmp_path: Path) -> None:
+    command = ["/bin/dash", ROOT / "tools" / script]
+    done = subprocess.run(command, env={"PATH": str(tmp_path)}, capture_output=True, text=True, timeout=60)
+    assert (done.returncode, done.stderr) == (1, "These commands need bash. Run bash, and repeat them there.\n")

@@ -27,9 +27,9 @@ GATEWAY_SECONDS = 60.0  # to create or delete a NAT gateway
 STALE_SECONDS = 5.0
 MAX_SECONDS = 3600.0  # of one action
 ALL_SEEDS_SECONDS = 1e9  # the virtual clock runs on from seed to seed, and passes a day after about 170
-EXPIRED, STALE, REFUSED, FAILS, HANGS, DELETED = FAULTS = (
+EXPIRED, STALE, REFUSED, FAILS, HANGS, DELETED, DIES = FAULTS = (
     "the credentials expire", "reads are stale", "gateways are refused", "gateways fail", "gateways hang",
-    "a gateway is deleted",
+    "a gateway is deleted", "a gateway dies before the read-back",
 )  # fmt: skip
 AZ_FAULTS = (REFUSED, FAILS, HANGS)
 
@@ -58,6 +58,7 @@ class FaultyAccount(Account):
         self.fault = Fault()
         self.writes = 0
         self.delete_some_gateway: Callable[[], bool] = lambda: False
+        self.delete_last_target: Callable[[str], bool] = lambda _gateway_id: False
         self._timers: list[tuple[float, Callable[[], None]]] = []
         self._reads = Reads(aws.calls)
         self._last_write = self._deadline = -math.inf
@@ -169,6 +170,8 @@ class FaultyAccount(Account):
             response = self._once(api, operation, timeout, **parameters)
         finally:
             self._new_gateway_hangs = False
+        if fault.kind == DIES and {"RouteTableId", "NatGatewayId"} <= parameters.keys() and not fault.has_struck:
+            fault.has_struck = self.delete_last_target(parameters["NatGatewayId"])
         self.writes += 1
         self._last_write = self._clock.now()
         return response

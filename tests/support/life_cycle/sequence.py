@@ -4,7 +4,7 @@
 
 kept     No kept address is released, and nothing of another cluster or owner changes.
 works    After a success, every route that had NAT has a working target, unless the command was `teardown`.
-obeys    After a success, the routes lead where the command's options say.
+obeys    After a success, the routes lead where the command's options say. Plain `site` keeps a bypass.
 says     A failure while clients have no NAT begins with that.
 advice   After a failure, once its cause has ended, the printed advice restores NAT.
 repeats  Repeating a successful command writes nothing.
@@ -20,14 +20,24 @@ from typing import Any
 from lab.aws.snapshot import Snapshot
 from tests.support.life_cycle import account as faults
 from tests.support.life_cycle.account import GATEWAY_SECONDS, Fault, FaultyAccount
-from tests.support.life_cycle.world import AMPLE_QUOTA, DEFAULT, PARTNER, SPOKES, Command, Layout, RouteKey, World
+from tests.support.life_cycle.world import (
+    AMPLE_QUOTA,
+    DEFAULT,
+    FOREIGN_SETTINGS,
+    PARTNER,
+    SPOKES,
+    Command,
+    Layout,
+    RouteKey,
+    World,
+)
 
 COMMANDS = 4  # in a sequence, after the way in, and without those that follow advice or repeat
 MAX_ADVICE = 3  # rounds, because a fault can hide a refusal
 # The weights of the commands.
 PLAYBOOKS = {
-    "bypass": 8, "end": 3, "finish_bypass": 3, "to_nat_gateways": 3, "site": 1, "way in": 1, "teardown": 1,
-    "other VPC": 2,
+    "bypass": 8, "end": 3, "finish_bypass": 3, "to_nat_gateways": 3, "site": 3, "way in": 1, "teardown": 2,
+    "other VPC": 2, "other account": 2,
 }  # fmt: skip
 
 
@@ -49,12 +59,14 @@ class Sequence:
             has_nat64=draw.random() < 0.25,
             has_spokes=draw.random() < 0.2,
             old_nat=draw.choice(["", "", "stays", "gives its address"]),
+            selects_by_tags=draw.random() < 0.4,
         )
         self.account = account
         self.world = World(account, layout)
         self.steps = [f"seed {seed}: {layout}"]
         self.clients: set[RouteKey] = set()
         account.delete_some_gateway = self._delete_gateway
+        account.delete_last_target = self._delete_last_target
 
     def run(self) -> None:
         """Raise Violation at the first broken rule."""
@@ -81,12 +93,12 @@ class Sequence:
             return self._way_in()
         if name == "end":
             return Command("site", {"provision_end_bypass": True})
-        if name == "other VPC":
+        if name in FOREIGN_SETTINGS:
             if not exists:  # the name is free, so these settings would create a cluster of their own
                 return self._way_in()
-            if not world.other_settings:
+            if name == "other VPC" and not world.other_settings:
                 self._add_other_vpc()
-            return Command(draw.choice(["site", "teardown", "bypass", "to_nat_gateways"]), settings="other VPC")
+            return Command(draw.choice(["site", "teardown", "bypass", "to_nat_gateways"]), settings=name)
         extra = self._draw_bypass_options(now) if name == "bypass" else {}
         if name in ("bypass", "finish_bypass") and exists and draw.random() < 0.5:
             return Command(name, {"provision_name": "nat", **extra}, settings="")
@@ -114,7 +126,7 @@ class Sequence:
         now = world.snapshot()
         active = [each.id for each in world.cluster_interfaces(now) if each.public_ips and each.attachment]
         event = draw.choice(
-            ["gateway", "deletion", "deletion", "table", "table", "quota", "quota", "stop", "other VPC"]
+            ["gateway", "deletion", "deletion", "table", "table", "quota", "quota", "stop", "other VPC", "list", "list"]
         )
         if event == "gateway":
             gateway_id, _address = world.add_gateway(draw.choice(world.subnets))
@@ -136,6 +148,8 @@ class Sequence:
             self._learn_clients(now)
             world.stop_nodes()
             self.steps.append("the instances stop")
+        elif event == "list" and (listed := world.list_egress_ips()):
+            self.steps.append(f"the user lists {listed}")
         elif event == "other VPC" and active and not world.other_settings:
             self._add_other_vpc()
 
@@ -154,6 +168,15 @@ class Sequence:
             self.world.delete_gateway(gateway_id)
             self.steps.append(f"somebody deletes {gateway_id}")
         return bool(gateways)
+
+    def _delete_last_target(self, gateway_id: str) -> bool:
+        """Delete a gateway once no client route is left to move, so that only a read-back can notice."""
+        routes = self.world.routes(self.world.snapshot())
+        if any(route.target_kind != "nat-gateway" for route in routes.values()) or routes.keys() - self.clients:
+            return False
+        self.world.delete_gateway(gateway_id)
+        self.steps.append(f"somebody deletes {gateway_id}")
+        return True
 
     # --- the rules
 
@@ -184,14 +207,16 @@ class Sequence:
         self._require("kept", not changed, f"{changed} of another owner has changed")
         released = world.kept_addresses - {each["PublicIp"] for each in world.addresses()}
         self._require("kept", not released, f"{released} was released")
-        if command.settings == "other VPC":
-            self._require("kept", not self.account.writes, "the settings of another VPC have changed the cluster")
+        if command.settings in FOREIGN_SETTINGS:
+            self._require("kept", not self.account.writes, "the settings of another place have changed the cluster")
             return result, set()
         if command.playbook == "teardown":
             if self.account.writes:
                 self.clients.clear()
             return result, set()
 
+        if command == Command("site"):
+            self._check_bypass_stays(before, after)
         owed = self.clients | had_nat
         lost = owed - world.working(after)
         if result.get("failed"):
@@ -218,6 +243,13 @@ class Sequence:
         if lost and is_known:
             first_line = result["msg"].splitlines()[0]
             self._require("says", "no NAT" in first_line, f"{sorted(lost)} have no NAT, and the error does not say so")
+
+    def _check_bypass_stays(self, before: Snapshot, after: Snapshot) -> None:
+        world = self.world
+        current = {key: route.target_id for key, route in world.routes(after).items()}
+        for key, route in world.routes(before).items():
+            if route.target_id in world.available_gateways(after):
+                self._require("obeys", current.get(key) == route.target_id, f"{key} has left {route.target_id}")
 
     def _check_options(self, command: Command, now: Snapshot) -> None:
         world = self.world

@@ -15,6 +15,7 @@ from tests.support.snapshots.pairs import KEY, OF_SITE
 DEFAULT, NAT64, PARTNER, SPOKES = "0.0.0.0/0", "64:ff9b::/96", "198.18.0.0/15", "172.16.0.0/12"
 ZONES = ("eu-west-1a", "eu-west-1b")
 AMPLE_QUOTA = 50
+FOREIGN_SETTINGS = ("other VPC", "other account")
 RouteKey = tuple[str, str]  # the table and the destination
 
 
@@ -23,18 +24,19 @@ class Layout(NamedTuple):
     has_nat64: bool
     has_spokes: bool  # networks behind a transit gateway
     old_nat: str  # the gateway before the cluster: "" (none), "stays", or "gives its address"
+    selects_by_tags: bool
 
 
 @dataclass(frozen=True)
 class Command:
-    """A playbook with its extra variables. `settings` is "own", "other VPC", or "" for no settings file."""
+    """A playbook with its extra variables. `settings` is "own", one of FOREIGN_SETTINGS, or "" for no file."""
 
     playbook: str
     extra: dict[str, Any] = field(default_factory=dict)
     settings: str = "own"
 
     def __str__(self) -> str:
-        file = {"own": ["@pair.yml"], "other VPC": ["@other-vpc.yml"], "": []}[self.settings]
+        file = [f"@{self.settings}.yml"] if self.settings else []
         return " -e ".join([self.playbook, *file, *(f"{name}={value}" for name, value in self.extra.items())])
 
 
@@ -49,6 +51,9 @@ class World:
         self.subnets = [zone.public_subnet_id for zone in self.vpc.zones]
         self.tables = [zone.private_route_table_id for zone in self.vpc.zones]
         self.settings = self._settings(self.subnets, self.tables)
+        self._tag_network()
+        if layout.selects_by_tags and layout.topology != "two_zones":
+            self.settings = self._settings_by_tags("production")
         self.other_settings: dict[str, Any] = {}
         self.foreign_tables: list[str] = []
         self.foreign_interfaces: list[str] = []
@@ -71,6 +76,20 @@ class World:
         else:
             own = {"failover": self.layout.topology, "subnet_id": subnets[0], "route_table_ids": tables}
         return {f"provision_{name}": value for name, value in {**common, **own}.items()}
+
+    def _tag_network(self) -> None:
+        roles = {"production": [self.vpc.vpc_id], "nat": self.subnets[:1], "clients": self.tables}
+        for role, resources in roles.items():
+            self.ec2.create_tags(Resources=resources, Tags=[{"Key": "role", "Value": role}])
+
+    def _settings_by_tags(self, stage: str) -> dict[str, Any]:
+        """Return the settings of an account. Staging's VPC has another tag, and these credentials do not see it."""
+        by_id = ("provision_hosts", "provision_subnet_id", "provision_route_table_ids")
+        roles = {"vpc": stage, "subnet": "nat", "route_table": "clients"}
+        return {
+            **{name: value for name, value in self.settings.items() if name not in by_id},
+            **{f"provision_{kind}_tags": {"role": role} for kind, role in roles.items()},
+        }
 
     def _add_spokes(self) -> None:
         """Route to the spokes from the cluster's subnets. Behind a gateway, the user's settings forget them."""
@@ -98,7 +117,12 @@ class World:
 
     def run(self, command: Command) -> dict[str, Any]:
         """Run the actions of a playbook, and return the result of the last one."""
-        settings = {"own": self.settings, "other VPC": self.other_settings, "": {}}[command.settings]
+        files = {
+            "own": self.settings,
+            "other VPC": self.other_settings,
+            "other account": self._settings_by_tags("staging"),
+        }
+        settings = files.get(command.settings, {})
         account = self.account
         account.variables = {**settings, **command.extra}
         if command.playbook == "site":
@@ -135,7 +159,7 @@ class World:
         addresses = self.addresses()
         by_name = {_tags(each).get("Name"): each for each in addresses if "evernat:pair" in _tags(each)}
         listed = self.settings.get("provision_elastic_ips", ())
-        by_name.update(zip(homes, (each for each in addresses if each["PublicIp"] in listed)))
+        by_name.update(zip(homes, (each for address in listed for each in addresses if each["PublicIp"] == address)))
         for home in homes:
             address = by_name[home]
             if hosts[home] not in self._started and not (
@@ -166,6 +190,16 @@ class World:
         self.ec2.delete_nat_gateway(NatGatewayId=gateway_id)
         if gateway_id in self.users_gateways:
             self.users_gateways.remove(gateway_id)
+
+    def list_egress_ips(self) -> list[str]:
+        """Name the addresses that the cluster has allocated in its settings, to keep them."""
+        interfaces = sorted(self.cluster_interfaces(self.snapshot()), key=lambda each: each.tags["Name"])
+        listed = [address for each in interfaces for address in each.public_ips.values()]
+        if len(listed) != (2 if self.layout.topology == "two_zones" else 1) or "provision_elastic_ips" in self.settings:
+            return []
+        self.settings["provision_elastic_ips"] = listed
+        self.kept_addresses.update(listed)
+        return listed
 
     def stop_nodes(self) -> None:
         self.ec2.stop_instances(

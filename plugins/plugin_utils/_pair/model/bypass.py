@@ -16,7 +16,7 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import EGRESS_TAG, GATEWAY_TAG, tags_of
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import bypass, routes
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import bypass, dependents, routes
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.clients import Clients
@@ -157,6 +157,9 @@ class Bypass:
         if in_use:
             return Choice([*in_use, *(each for each in usable if each in self.own_gateways)], [])
         subnet_ids = self._default_subnets()
+        if inspected := [each for each in subnet_ids if not self._skips_firewall({"SubnetId": each})]:
+            subnet_ids = inspected
+            usable = [each for each in usable if not self._skips_firewall(each)]
         by_default = [each for each in self.own_gateways if each.get("SubnetId") in subnet_ids]
         if any(each["State"] == gateways.AVAILABLE and each not in by_default for each in usable):
             return Choice(usable, [])
@@ -195,6 +198,7 @@ class Bypass:
             for each in self.subnets
             if each.get("CidrBlock") and self._is_public(each["SubnetId"])
             if not self.clients.without_return_route(each)
+            if each["SubnetId"] in own or not self._firewall_of(each)  # a client's middlebox may lead back to the NAT
         ]
         by_zone: dict[str, str] = {}
         for subnet in sorted(usable, key=lambda each: each not in own):
@@ -254,8 +258,27 @@ class Bypass:
         return routes.table_of(subnet_id, self.clients.tables)
 
     def _is_public(self, subnet_id: str) -> bool:
-        target = routes.default_route_target(self._table_of(subnet_id).get("Routes", ()))
-        return target.startswith("igw-") and not routes.leads_nowhere(target)
+        return not routes.internet_route_problem(self._table_of(subnet_id).get("Routes", ()))
+
+    # --- firewalls
+
+    @cached_property
+    def firewalls(self) -> list[str]:
+        """The middleboxes between the cluster and the internet gateway."""
+        return sorted({*map(self._firewall_of, self.clients.interfaces)} - {""})
+
+    @property
+    def uninspected_targets(self) -> list[str]:
+        """The chosen gateways, and subnets for new ones, whose traffic would go around the cluster's firewalls."""
+        places = [*self.choice.gateways, *({"SubnetId": each} for each in self.choice.subnet_ids)]
+        return [each.get("NatGatewayId") or each["SubnetId"] for each in places if self._skips_firewall(each)]
+
+    def _skips_firewall(self, place: AwsObject) -> bool:
+        return bool(self.firewalls) and not self._firewall_of(place)
+
+    def _firewall_of(self, place: AwsObject) -> str:
+        """Return the middlebox of a gateway, an ENI or a subnet."""
+        return routes.middlebox(dependents.table_of_gateway(place, self.clients.tables).get("Routes", ()))
 
     # --- validation
 
@@ -281,7 +304,7 @@ class Bypass:
             else:
                 yield (
                     f"bypass_subnet_ids has {each}, which is no public subnet of {vpc_id}. Choose one whose"
-                    " default route leads to an internet gateway."
+                    " default route leads to an internet gateway or a firewall."
                 )
         known = [table["RouteTableId"] for table in self.clients.tables]
         for each in request.named_table_ids:

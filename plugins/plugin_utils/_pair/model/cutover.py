@@ -236,5 +236,4 @@ class Cutover:
         if found := [each for each in vpc.get("nat_gateways", ()) if each["NatGatewayId"] == target]:
             return dependents.remote_clients([dependents.table_of_gateway(found[0], vpc["tables"])])
         # Another NAT instance is in one of the public subnets.
-        public = [each for each in vpc["tables"] if default_route_target(each["Routes"]).startswith("igw-")]
-        return dependents.remote_clients(dependents.in_use(public))
+        return dependents.remote_clients(dependents.possible_nat_tables(vpc["tables"]))

@@ -70,7 +70,7 @@ class Candidate(NamedTuple):
     owner: str | None
 
 
-# Each reference, with the VPCs in which AWS has its resources. That is none if they have been deleted.
+# Each reference, with the VPCs in which AWS has its resources. That is none if they are deleted or elsewhere.
 Evidence = Sequence[tuple[Reference, Collection[str]]]
 
 
@@ -109,7 +109,9 @@ def choose(selector: Selector, candidates: Collection[Candidate], evidence: Evid
         return region._replace(vpc_id=_only_vpc(evidence), owner=selector.owner or SITE)
 
     existing = [vpc_ids for _reference, vpc_ids in evidence if vpc_ids]
-    if evidence and not existing:
+    # Accounts often share their tags, but never an ID. Only an ID therefore shows that the rest was merely deleted.
+    is_proven = any(reference.resource_id and vpc_ids for reference, vpc_ids in evidence)
+    if len(existing) < len(evidence) and not is_proven:
         raise Mismatch(_other_account(region, eligible, evidence))
     matching = [each for each in eligible if all(each.vpc_id in vpc_ids for vpc_ids in existing)]
     if not matching:
@@ -145,11 +147,11 @@ def _where(region: Identity, candidates: Collection[Candidate]) -> str:
 
 
 def _other_account(region: Identity, candidates: Collection[Candidate], evidence: Evidence) -> str:
-    missing = ", ".join(str(reference) for reference, _vpc_ids in evidence)
+    missing = ", ".join(str(reference) for reference, vpc_ids in evidence if not vpc_ids)
     return (
         f"Nothing was changed: {_where(region, candidates)}, but nothing there matches your settings: {missing}. Check"
-        " your AWS profile and provision_region. If you mean this cluster, correct these settings. For another"
-        " cluster, choose another provision_name."
+        " your AWS profile and provision_region. If you mean this cluster, correct these settings, or set"
+        " provision_vpc_id to its VPC. For another cluster, choose another provision_name."
     )
 
 

@@ -96,6 +96,12 @@ class Start:
         self.id = found.clients.bypass_id if is_continued else new_id
         self.billed = [gateways.describe(each) for each in found.own_gateways]  # what a bypass has created
         self.warnings: list[str] = []
+        if found.uninspected_targets:
+            self.warnings.append(
+                f"The cluster sends its traffic through {' and '.join(found.firewalls)}, but traffic through"
+                f" {' and '.join(found.uninspected_targets)} goes around that, so no firewall inspects it. To avoid"
+                " this, repeat the command with a subnet behind the firewall in bypass_subnet_ids."
+            )
         self.lacks_gateway = False  # whether the run has failed because no gateway became available
 
     def steps(self) -> Plan:

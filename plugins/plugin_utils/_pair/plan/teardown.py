@@ -31,6 +31,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 )
 from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import RETAINED_ENIS_KEY, find_resources
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import UNAUTHORIZED_CODE, ApiError
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import DEFAULT_ROUTE_CIDR, NAT64_PREFIX
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import terraform
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity, Mismatch
@@ -145,9 +146,12 @@ def summarize(found: TeardownScope) -> list[str]:
     released, kept = elastic_ips.to_release(found, found)
     own = found.of("NetworkInterfaces")
     egress_ips = elastic_ips.egress_ips_to_release(found)
+    broken = routes.broken_by_removal(found)
+    other_routes = [each for each in broken if each.destination not in (DEFAULT_ROUTE_CIDR, NAT64_PREFIX)]
     major = {
-        "default route": routes.tables_routed_to(found, found.interface_ids()),
-        "NAT64 route": routes.nat64_tables_routed_to(found, found.interface_ids()),
+        "default route": [each.table_id for each in broken if each.destination == DEFAULT_ROUTE_CIDR],
+        "NAT64 route": [each.table_id for each in broken if each.destination == NAT64_PREFIX],
+        "target of the route": [f"{each.destination} of {each.table_id}" for each in other_routes],
         "egress IP": egress_ips,
         "Elastic IP": [each["PublicIp"] for each in released if each["PublicIp"] not in egress_ips],
         "instance": [describe_instance(each) for each in found.live_instances()],
@@ -157,6 +161,7 @@ def summarize(found: TeardownScope) -> list[str]:
     wording = {
         "default route": " of {}: these clients lose internet access",
         "NAT64 route": " of {}",
+        "target of the route": " {}: this traffic is dropped until you route it elsewhere",
         "egress IP": " {}, permanently. To keep an address, list it in provision_elastic_ips",
         "Elastic IP": " {}, permanently",
     }

@@ -15,8 +15,7 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import tags_of
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.nat64_vpc import prefix_routes
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route, routes_to
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
     DEFAULT_ROUTE_CIDR,
     NAT64_PREFIX,
@@ -122,25 +121,21 @@ def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
     elsewhere = {
         table: route for table, route in _default_routes(before) if route.get("NetworkInterfaceId") not in cluster_enis
     }
-    for table in tables_routed_to(found, cluster_enis):
+    routed = routes_to(cluster_enis, found.all_tables)
+    for table in (route.table_id for route in routed if route.destination == DEFAULT_ROUTE_CIDR):
         wanted = {"RouteTableId": table, "DestinationCidrBlock": DEFAULT_ROUTE_CIDR}
         target = next((key for key in TARGET_KEYS if elsewhere.get(table, {}).get(key)), None)
         if target:
             yield ec2("replace_route", **wanted, **{target: elsewhere[table][target]})
         else:
             yield ec2("delete_route", **wanted)
-    yield from map(delete_nat64_route, nat64_tables_routed_to(found, cluster_enis))
+    yield from (delete_nat64_route(route.table_id) for route in routed if route.destination == NAT64_PREFIX)
 
 
-def nat64_tables_routed_to(found: TeardownScope, interface_ids: set[str]) -> list[str]:
-    """Return the route tables whose NAT64 route points to one of these ENIs."""
-    routes = prefix_routes(found.all_tables)
-    return [table for table, route in routes.items() if route.get("NetworkInterfaceId") in interface_ids]
-
-
-def tables_routed_to(found: TeardownScope, interface_ids: set[str]) -> list[str]:
-    """Return the route tables whose default route points to one of these ENIs."""
-    return [table for table, route in _default_routes(found) if route.get("NetworkInterfaceId") in interface_ids]
+def broken_by_removal(found: TeardownScope) -> list[Route]:
+    """Return every route to the cluster. Those that `remove` does not delete are the user's, and become blackholes."""
+    instance_ids = {each["InstanceId"] for each in found.live_instances()}
+    return routes_to(found.interface_ids() | instance_ids, found.all_tables)
 
 
 def _default_routes(found: TeardownScope) -> Iterator[tuple[str, AwsObject]]:
