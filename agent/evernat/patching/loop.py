@@ -35,7 +35,7 @@ def _round(settings: Settings) -> bool:
     peers = {other: each for other, each in shown.items() if other != name}
     own = runs.learn_result(own, peers)
     if name:
-        own = runs.begin_if_due(own, peers, name, settings.window, time.time(), _take_request())
+        own = runs.begin_if_due(own, peers, settings.window, time.time(), _take_request())
     if not own.is_open:
         _record(own)
         return False
@@ -67,27 +67,27 @@ def _view(settings: Settings, own: Progress, shown: dict[str, Progress]) -> turn
     name = snapshots[0].name or os.uname().nodename
     hosts = snapshot.hosts_of(snapshots)
     members = {each: shown[each] for each, host in hosts.items() if host.online and each in shown}
-    active = obstacles.active_nodes(snapshots)
     is_deploying = change_marker.is_set() or patching.is_held()
-    return turns.View(
+    view = turns.View(
         now=int(time.time()),
         name=name,
         nodes=[*hosts],
         shown=members,
-        active=active,
+        active=obstacles.active_nodes(snapshots),
         is_home=any(seen.service.name == name for seen in snapshots),
-        obstacle=obstacles.of_cluster(snapshots, is_deploying, turns.node_to_repair(own, members, [*hosts], active)),
+        obstacle="",
         unready=obstacles.of_this_node(snapshots),
         boot_timeout=settings.boot_timeout,
         has_path_failure=any(path_failure.read(seen.settings.service_id) for seen in snapshots if seen.settings),
         is_scheduled=own.run == settings.window.last_start(own.run),
     )
+    return view._replace(obstacle=obstacles.of_cluster(snapshots, is_deploying, turns.node_to_repair(own, view)))
 
 
 def _act(action: str, own: Progress, view: turns.View, settings: Settings) -> Progress:
     """Carry out an action, and return the progress after it. Raises PackageError or StepError."""
     if action == turns.CHECK:
-        return turns.after_check(own, steps.check(settings.boot, turns.may_postpone(own, view.now)))
+        return turns.after_check(own, steps.check(settings.boot, turns.may_postpone(own, view.now)), view)
     if action == turns.INSTALL:
         return _install(own, view.name, settings.boot)
     if action == turns.VERIFY:

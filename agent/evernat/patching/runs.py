@@ -9,19 +9,17 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from evernat.state.patching import CHECKING, DONE, FAILED, RESULTS, Progress
+from evernat.state.patching import CHECKING, RESULTS, Progress
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from _evernat_core.maintenance_window import Window
 
-CATCH_UP_SECONDS = 1800  # how long a new instance waits for the cluster to be ready for its updates
-
 
 def for_instance(own: Progress, instance_id: str) -> Progress:
     """Discard the progress of the instance from whose image this one was launched."""
-    return own if own.instance == instance_id else Progress(instance_id, is_new=True)
+    return own if own.instance == instance_id else Progress(instance_id)
 
 
 def learn_result(own: Progress, peers: Mapping[str, Progress]) -> Progress:
@@ -46,38 +44,31 @@ def learn_result(own: Progress, peers: Mapping[str, Progress]) -> Progress:
 
 
 def begin_if_due(
-    own: Progress, peers: Mapping[str, Progress], name: str, window: Window, now: float, is_requested: bool
+    own: Progress, peers: Mapping[str, Progress], window: Window, now: float, is_requested: bool
 ) -> Progress:
-    """Join a peer's run, or begin one: on request, in the window, or for this new instance to catch up."""
+    """Join a peer's run, or begin one on request or in the window."""
     if own.is_open and own.turn:
         return own
-    latest, start = max(own.run, own.last_run), window.last_start(now)
+    latest = max(own.run, own.last_run)
     newer = [each for each in peers.values() if each.is_open and each.run > latest]
     if newer:
-        run = max(newer, key=lambda each: each.run)
-        return _begin(own, name, run.run, run.until, run.only)
+        newest = max(newer, key=lambda each: each.run)
+        return _begin(own, newest.run, newest.until)
     if own.is_open:
         return own
     if is_requested:
-        return _begin(own, name, max(int(now), latest + 1), int(now) + window.seconds)
+        return _begin(own, max(int(now), latest + 1), int(now) + window.seconds)
+    start = window.last_start(now)
     if latest < start and now < start + window.seconds:
-        return _begin(own, name, start, start + window.seconds)
-    # After a failure, the same updates could break each replacement in turn.
-    if own.is_new and peers and own.last_run and not own.suspects_updates:
-        return _begin(own, name, max(int(now), latest + 1), int(now) + CATCH_UP_SECONDS, only=name)
+        return _begin(own, start, start + window.seconds)
     return own
 
 
-def _begin(own: Progress, name: str, run: int, until: int, only: str = "") -> Progress:
-    takes_part = only in ("", name)
-    begun = close(own)._replace(run=run, until=until, is_open=True, only=only, has_updates=False, shortfall="")
-    return begun._replace(stage=CHECKING if takes_part else DONE, is_new=own.is_new and not takes_part)
+def _begin(own: Progress, run: int, until: int) -> Progress:
+    return close(own)._replace(run=run, until=until, is_open=True, stage=CHECKING, has_updates=False, shortfall="")
 
 
 def end(own: Progress, result: str, reason: str = "") -> Progress:
-    """End the run. That of a new instance is recorded only if it fails, because the next window does the same."""
-    if own.only and result != FAILED:
-        return close(own)
     ended = close(own)._replace(last_success=own.succeeded_at, last_failure=own.failed_at)
     return ended._replace(last_run=own.run, last_result=result, last_reason=reason)
 

@@ -71,8 +71,6 @@ def decide(own: Progress, view: View) -> Decision:
         return Decision(_give_turn(own, started, view))
     if view.nodes and all(name in nodes and nodes[name].stage == DONE for name in view.nodes):
         return Decision(_conclude(own, nodes))
-    if own.only == view.name and view.name in view.active:  # outside the window, no traffic is moved
-        return Decision(_wait(own._replace(stage=DONE), ""))
     if view.now >= own.until:
         reasons = (each.waits_for for each in nodes.values() if each.waits_for)
         return Decision(runs.end(own, SKIPPED, view.obstacle or next(reasons, "the window was too short")))
@@ -83,8 +81,10 @@ def decide(own: Progress, view: View) -> Decision:
     return _take_turns(own, nodes, view)
 
 
-def after_check(own: Progress, found: Findings) -> Progress:
-    is_unproven = own.is_unproven or found.is_unfinished  # so it goes first
+def after_check(own: Progress, found: Findings, view: View) -> Progress:
+    """Record the findings. A node that an installation may repair counts as unproven, so that it goes first."""
+    is_broken = bool(view.unready) or view.has_path_failure
+    is_unproven = own.is_unproven or found.is_unfinished or (is_broken and found.has_updates)
     return own._replace(
         stage=PENDING if found.has_updates or is_unproven else DONE,
         is_unproven=is_unproven,
@@ -109,18 +109,21 @@ def may_postpone(own: Progress, now: int) -> bool:
     return now < (own.run + own.until) / 2
 
 
-def node_to_repair(own: Progress, shown: Mapping[str, Progress], nodes: Sequence[str], active: Collection[str]) -> str:
-    """Return the standby that a failed run has left behind, or an empty string.
+def node_to_repair(own: Progress, view: View) -> str:
+    """Return the standby whose problems are no obstacle, because an update may be their fix, or an empty string.
 
-    It gets the next turn. Its own problems are no obstacle to that, because an update may be their fix.
+    Any standby may check for updates. If it is broken and finds some, it gets the next turn. So does the standby that
+    a failed run has left behind.
     """
-    if not own.suspects_updates:
-        return ""
-    for name in reversed(nodes):
-        node = shown.get(name)
-        if node and node.is_unproven and name not in active and (node.run, node.stage) != (own.run, DONE):
+    standbys = [name for name in reversed(view.nodes) if name in view.shown and name not in view.active]
+    for name in standbys:
+        node = view.shown[name]
+        has_joined = node.run == own.run
+        if not node.is_unproven or (has_joined and node.stage == DONE):
+            continue
+        if own.suspects_updates or (has_joined and node.has_updates):
             return name
-    return ""
+    return view.name if own.stage == CHECKING and view.name in standbys else ""
 
 
 def _conclude(own: Progress, nodes: Mapping[str, Progress]) -> Progress:
@@ -162,7 +165,7 @@ def _continue_own_turn(own: Progress, view: View) -> Decision:
         return Decision(own)
     has_successor = any(each.run == own.run and each.stage == PENDING for each in view.shown.values())
     needs_proof = view.is_home or has_successor or view.name in view.active or view.has_path_failure
-    if needs_proof and not own.only:
+    if needs_proof:
         return Decision(own._replace(stage=PROVING), PROVE)
     return Decision(own, VERIFY)  # with a floating ENI, another switchover would be downtime
 

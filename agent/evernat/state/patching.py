@@ -48,13 +48,11 @@ class Progress(NamedTuple):
     """One node's state. Times are Unix times, and a run is identified by its start."""
 
     instance: str = ""  # an image carries this file to a replacement
-    is_new: bool = False  # the instance has not taken part in a run
     is_unproven: bool = False  # it has not carried traffic since it was patched
     # The current run. `stage` stays after its end.
     run: int = 0
     until: int = 0  # no node begins after this time
     is_open: bool = False
-    only: str = ""  # the new instance for which alone the run takes place
     stage: str = ""
     has_updates: bool = False
     shortfall: str = ""  # why this node is not up to date even when it is done
@@ -94,6 +92,9 @@ def parse(text: str) -> Progress:
         given = dict(json.loads(text))
     except (ValueError, TypeError):
         return Progress()
+    if given.get("only"):
+        # Up to version 0.7.0, a replacement had a run of its own. It must not become a run for all nodes.
+        given.update(is_open=False, turn="", waits_for="")
     known = {name: given[name] for name, empty in Progress()._asdict().items() if type(given.get(name)) is type(empty)}
     return Progress(**{name: _printable(each) if isinstance(each, str) else each for name, each in known.items()})  # type: ignore[arg-type]
 

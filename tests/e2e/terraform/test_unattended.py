@@ -46,7 +46,7 @@ def test_a_window_patches_and_reboots_every_node_and_pages_nobody(cluster):
     assert (len(unattended.alarm_states(cluster.lab)), unattended.pages(cluster.lab)) == (6, [])
 
 
-def test_a_failover_by_the_api_alone_pages_nobody_and_the_replacement_catches_up(cluster):
+def test_a_failover_by_the_api_alone_pages_nobody_and_the_replacement_installs_no_update(cluster):
     """Run the manual's commands for a failover test and for the status."""
     lab, lost = cluster.lab, cluster.instances()["nat-a"]
     bucket = lab.client("s3").list_buckets()["Buckets"][0]["Name"]
@@ -76,14 +76,11 @@ def test_a_failover_by_the_api_alone_pages_nobody_and_the_replacement_catches_up
         cluster.wait_until("it has its packages", lambda: "corosync" in cluster.run(new, "ls", "/usr/sbin"))
         unattended.offer_update(cluster, "a", instances=[new])
         boot = cluster.boot_id(new)
-        cluster.wait_until("it has rebooted", lambda: cluster.boot_id(new) != boot)
+        unattended.wait_for_result(cluster, new)
         Services(cluster).bring_home()
         records = clients.stop()
-    assert (unattended.has_update(cluster, new, "a"), dead_connections(records), unattended.pages(lab)) == (
-        True,
-        {},
-        [],
-    )
+    assert (unattended.has_update(cluster, new, "a"), cluster.boot_id(new)) == (False, boot)
+    assert (dead_connections(records), unattended.pages(lab)) == ({}, [])
 
 
 def test_the_loss_of_all_instances_alarms(cluster):

@@ -32,6 +32,7 @@ class Node:
     has_updates: bool = True
     fault: str = ""  # what the update breaks: "boot", "kernel" or "forwarding"
     has_path_failure: bool = False
+    unready: str = ""  # a problem that any update fixes
 
 
 class Cluster:
@@ -95,10 +96,12 @@ class Cluster:
         is_short = len(self.members()) < len(self.nodes) and not self.is_partitioned
         name, obstacle = self.node.name, self.obstacle or ("a node is lost" if is_short else "")
         active = {*self.holders.values()}
-        to_repair = turns.node_to_repair(own, shown, [*self.nodes], active)
-        if any(each.has_path_failure and each.name != to_repair for each in self.members()):
-            obstacle = obstacle or "a path failure"
-        view = turns.View(self.now, name, [*self.nodes], shown, active, name in self.holders, obstacle, "", 600)
+        view = turns.View(
+            self.now, name, [*self.nodes], shown, active, name in self.holders, obstacle, self.node.unready, 600
+        )
+        to_repair = turns.node_to_repair(own, view)
+        if any((each.has_path_failure or each.unready) and each.name != to_repair for each in self.members()):
+            view = view._replace(obstacle=obstacle or "a node is not ready")
         is_scheduled = own.run == settings.window.last_start(own.run)
         return view._replace(has_path_failure=self.node.has_path_failure, is_scheduled=is_scheduled)
 
@@ -116,6 +119,7 @@ class Cluster:
     def install(self):
         assert all(each.up_at <= self.now for each in self.nodes.values()), "two nodes would be down"
         self.node.has_updates = False
+        self.node.unready = ""
         self.events.append(f"patch {self.node.name}")
         return ""
 

@@ -4,10 +4,12 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 
 from _evernat_core.maintenance_window import WEEK
-from evernat.state.patching import FAILED, SKIPPED, SUCCEEDED
+from evernat.state.patching import FAILED, PENDING, SKIPPED, SUCCEEDED, parse
 from tests.support.node.patch_runs import Cluster, Node
 
 
@@ -61,14 +63,28 @@ def test_nothing_begins_until_a_problem_is_over(build, problem):
     assert (cluster.run(), cluster.patched()) == ({SUCCEEDED}, ["b", "a"])
 
 
-@pytest.mark.parametrize(("fault", "events"), [("", ["patch b"]), ("boot", [])])
-def test_a_replacement_catches_up_without_a_switchover_unless_the_run_has_failed(build, fault, events):
+@pytest.mark.parametrize("fault", ["", "boot"])
+def test_a_replacement_installs_nothing_until_the_next_window(build, fault):
     cluster = build()
     cluster.nodes["b"].fault = fault
     results = cluster.run()
     cluster.events.clear()
     cluster.nodes["b"] = Node("b", "i-new", progress=cluster.nodes["b"].progress)  # its image has the file
-    assert (cluster.run(), cluster.events) == (results, events)
+    assert (cluster.run(), cluster.events) == (results, [])
+    assert (cluster.next_window(), cluster.patched()[0]) == ({SUCCEEDED}, "b")
+
+
+def test_the_record_of_a_replacements_own_run_keeps_its_result_and_patches_nobody(build):
+    cluster = build()
+    cluster.run()
+    cluster.events.clear()
+    own_run = {"only": "b", "is_new": False, "is_open": True, "run": cluster.now, "until": cluster.now + 1800}
+    for node in cluster.nodes.values():
+        record = {**node.progress._asdict(), **own_run, "stage": PENDING, "turn": "b", "has_updates": True}
+        node.progress = node.shown = parse(json.dumps(record))
+        node.has_updates = True
+    assert (cluster.run(), cluster.events) == ({SUCCEEDED}, [])
+    assert (cluster.next_window(), cluster.patched()) == ({SUCCEEDED}, ["b", "a"])
 
 
 def test_a_fixed_package_repairs_the_standby_although_it_is_not_ready(build):
@@ -89,9 +105,30 @@ def test_a_requested_run_tests_a_standby_that_the_user_has_repaired(build):
     assert (cluster.run(), cluster.patched()) == ({SUCCEEDED}, ["b", "a"])
 
 
-def test_a_path_failure_that_no_update_has_caused_is_an_obstacle(build):
+BROKEN = pytest.mark.parametrize("problem", [{"has_path_failure": True}, {"unready": "conntrackd does not run"}])
+
+
+@BROKEN
+@pytest.mark.parametrize(("broken", "active"), ["ab", "ba"])
+def test_a_fixed_package_repairs_a_standby_that_no_run_has_broken(build, problem, broken, active):
     cluster = build()
-    cluster.nodes["b"].has_path_failure = True
+    cluster.holders["a"] = active
+    cluster.nodes[active].progress = parse(json.dumps({"instance": f"i-{active}", "is_unproven": True}))
+    vars(cluster.nodes[broken]).update(problem)
+    assert cluster.run() == {SUCCEEDED}
+    assert cluster.events[:3] == [f"patch {broken}", f"traffic to {broken}", f"patch {active}"]
+
+
+def test_an_update_that_does_not_repair_the_standby_spares_the_active_node(build):
+    cluster = build()
+    vars(cluster.nodes["b"]).update(has_path_failure=True, fault="forwarding")
+    assert (cluster.run(), cluster.events) == ({FAILED}, ["patch b"])
+
+
+@BROKEN
+def test_a_broken_standby_without_an_update_is_an_obstacle(build, problem):
+    cluster = build()
+    vars(cluster.nodes["b"]).update(problem, has_updates=False)
     assert (cluster.run(), cluster.events) == ({SKIPPED}, [])
 
 
@@ -108,7 +145,7 @@ def test_an_incomplete_run_does_not_clear_the_suspicion_of_a_failed_one(build):
     assert cluster.next_window() == {SKIPPED}
     cluster.nodes["b"] = Node("b", "i-new")
     cluster.run()
-    assert cluster.patched() == ["b"]
+    assert all(each.progress.suspects_updates for each in cluster.nodes.values())
     assert cluster.next_window() == {SUCCEEDED}
     assert not any(each.progress.suspects_updates for each in cluster.nodes.values())
 
