@@ -254,13 +254,28 @@ def test_an_update_does_not_remove_the_cluster(cluster):
     assert (cluster.next_window(), cluster.patched()) == ({SKIPPED}, ["b", "a"])
 
 
-def test_a_held_package_is_no_pending_update(cluster):
-    for root in cluster.roots.values():
-        subprocess.run(
-            [root.folder / "bin/dpkg", "--set-selections"], input=b"libexample hold\n", check=True, timeout=60
-        )
-    cluster.offer(2)
-    assert (cluster.run(), cluster.events) == ({SUCCEEDED}, [])
+def test_a_hold_is_reported_with_the_updates_that_wait_for_it_until_it_ends(cluster):
+    def select(state):
+        for root in cluster.roots.values():
+            command = [root.folder / "bin/dpkg", "--set-selections"]
+            subprocess.run(command, input=f"libexample {state}\n", text=True, check=True, timeout=60)
+
+    build = cluster.mirror.build
+    cluster.preinstall(build("server", 1))
+    cluster.mirror.offer("security", build("libexample", 2), build("server", 2, "Depends: libexample (>= 2)\n"))
+    select("hold")
+    assert (cluster.run(), cluster.events) == ({SKIPPED}, [])
+    assert cluster.reason.startswith("a has kept back the updates of libexample, server: ")
+    select("install")
+    assert (cluster.next_window(), cluster.states("server")) == ({SUCCEEDED}, ["2 installed"] * 2)
+
+
+def test_an_update_with_an_unavailable_dependency_is_reported_and_delays_no_other(cluster):
+    build = cluster.mirror.build
+    cluster.preinstall(build("server", 1))
+    cluster.mirror.offer("security", build("libexample", 2), build("server", 2, "Depends: missing\n"))
+    assert (cluster.run(), cluster.states()) == ({SKIPPED}, ["2 installed"] * 2)
+    assert cluster.reason.startswith("a has kept back the updates of server: ")
 
 
 @pytest.fixture

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 from types import SimpleNamespace
 
@@ -85,3 +86,18 @@ def test_a_missing_file_fails_the_download(mirror, node, run):
     (mirror.folder / "security" / update.name).unlink()
     run("refresh")
     assert all("could not download all updates" in run(step)["msg"] for step in ("download", "install"))
+
+
+@pytest.mark.parametrize("pattern", ["6.1.0-{}-cloud-amd64", "6.12.{}+deb13-cloud-amd64"], ids=["debian12", "debian13"])
+def test_only_the_running_kernel_and_the_newest_one_stay(mirror, node, run, pattern):
+    shutil.copy("/etc/apt/apt.conf.d/01autoremove", node.root / "etc/apt/apt.conf.d")
+    node.dpkg("--install", mirror.build("linux-image-cloud-amd64", 0))
+    running = f"linux-image-{os.uname().release}"
+    if running != running.lower() or "_" in running:
+        pytest.skip("the running kernel's release is no valid package name")
+    images = [running, *(f"linux-image-{pattern.format(patch)}" for patch in (996, 999, 1000))]
+    for version, image in enumerate(images, 1):
+        meta = mirror.build("linux-image-cloud-amd64", version, f"Depends: {image}\n")
+        mirror.offer("security", meta, mirror.build(image, version))
+        assert run("install")["packages"] == []
+        assert {each.name for each in node.root.glob("linux-image-[0-9]*")} == {running, image}

@@ -21,27 +21,37 @@ INSTALL_ATTEMPTS = 2  # Debian's daily job may refresh the lists during the firs
 KEEP_OWN_FILES = ["--force-confdef", "--force-confold"]
 FULL_UPGRADE = ["--fix-broken", "dist-upgrade"]
 UPGRADE_WITHOUT_REMOVALS = ["--fix-broken", "--no-remove", "--with-new-pkgs", "upgrade"]
+# apt keeps the running kernel and the newest one. Debian 13's daily job does not recognize its own kernels.
+REMOVE_OLD_KERNELS = ["--option=APT::Get::AutomaticRemove::Kernels=true", "--purge", "install"]
 # What the roles install, and what a login needs. No update may remove them.
 REQUIRED_PACKAGES = (
     "ansible-core", "ca-certificates", "conntrack", "conntrackd", "corosync", "fence-agents*", "iproute2", "iptables",
     "logrotate", "nftables", "openssh-server", "pacemaker", "pacemaker-cli-utils", "procps", "python3", "sudo", "tayga",
 )  # fmt: skip
+MAX_KEPT_BACK_NAMES = 10  # the reason of a run has a length limit
 INSTALLED = "installed"
 ABSENT_STATES = ("not-installed", "config-files")
 
 
 class Plan(NamedTuple):
-    """The arguments of `apt-get`, and the packages that it would change. `spared` are those it must not remove."""
+    """The arguments of `apt-get`, and the packages that it would change.
+
+    kept_back: the packages whose updates it leaves out, for example because of a hold.
+    spared: the required packages that those updates would remove.
+    """
 
     arguments: list[str]
     packages: list[str]
+    kept_back: list[str]
     spared: list[str]
 
     @property
     def shortfall(self) -> str:
-        if not self.spared:
+        if not (self.kept_back or self.spared):
             return ""
-        return f"has kept back updates that would remove {', '.join(self.spared)}: see apt-get --simulate dist-upgrade"
+        updates = f"the updates of {_some(self.kept_back, MAX_KEPT_BACK_NAMES)}" if self.kept_back else "updates"
+        cause = f", because a full upgrade would remove {_some(self.spared)}" if self.spared else ""
+        return f"has kept back {updates}{cause}: see apt-mark showhold and apt-get --simulate dist-upgrade"
 
 
 class Work(NamedTuple):
@@ -68,7 +78,7 @@ def find(apt: Apt) -> Work:
     except PackageError:
         if not unfinished:
             raise
-        plan = Plan(FULL_UPGRADE, [], [])  # the repair comes first
+        plan = Plan(FULL_UPGRADE, [], [], [])  # the repair comes first
     # Early releases lack these subcommands, and print nothing.
     restarts = run(["evernat", "policy", "waiting"]).stdout.split()
     reboot_reasons = run(["evernat", "updates", "boot"]).stdout.splitlines()
@@ -98,11 +108,9 @@ def install(apt: Apt) -> str:
         error = _apply(apt, plan, skips_missing=bool(missing))
         check(apt, required, error)
         pending = simulate_upgrade().packages
-        if not pending:
-            apt.run_exclusively([*APT_GET, "clean"], COMMAND_SECONDS)
-            return plan.shortfall
-        if missing:
-            return missing
+        if missing or not pending:
+            _free_disk_space(apt)
+            return missing if pending else plan.shortfall
         if error:
             break
     raise PackageError(f"could not install the updates of {_some(pending)}: {error or 'apt has left them pending'}")
@@ -124,8 +132,9 @@ def simulate_upgrade(seconds: float = COMMAND_SECONDS) -> Plan:
     simulated = _simulate(FULL_UPGRADE, seconds)
     spared = _required(_names("Remv", simulated))
     if spared:
-        return Plan(UPGRADE_WITHOUT_REMOVALS, _names("Inst", _simulate(UPGRADE_WITHOUT_REMOVALS, seconds)), spared)
-    return Plan(FULL_UPGRADE, _names("Inst|Remv", simulated), [])
+        simulated = _simulate(UPGRADE_WITHOUT_REMOVALS, seconds)
+    arguments = UPGRADE_WITHOUT_REMOVALS if spared else FULL_UPGRADE
+    return Plan(arguments, _names("Inst|Remv", simulated), _kept_back(simulated), spared)
 
 
 def _simulate(arguments: list[str], seconds: float) -> str:
@@ -134,6 +143,11 @@ def _simulate(arguments: list[str], seconds: float) -> str:
 
 def _names(actions: str, simulated: str) -> list[str]:
     return re.findall(rf"^(?:{actions}) ([^\s:]+)", simulated, re.MULTILINE)
+
+
+def _kept_back(simulated: str) -> list[str]:
+    section = re.search(r"^The following packages have been kept back:\n((?: .*\n)+)", simulated, re.MULTILINE)
+    return re.sub(r"\(.*\)", "", section[1]).split() if section else []  # APT::Get::Show-Versions adds parentheses
 
 
 def _required(names: Iterable[str]) -> list[str]:
@@ -154,6 +168,13 @@ def _apply(apt: Apt, plan: Plan, skips_missing: bool) -> str:
     return error_of(done) if done.returncode else ""
 
 
+def _free_disk_space(apt: Apt) -> None:
+    """Remove downloads and old kernels. This is no part of the plan, so that it never causes a switchover by itself."""
+    apt.run_exclusively([*APT_GET, "clean"], COMMAND_SECONDS)
+    done = apt.run_exclusively([*APT_GET, *REMOVE_OLD_KERNELS], COMMAND_SECONDS)
+    check(apt, cause=error_of(done) if done.returncode else "")
+
+
 def _states(apt: Apt) -> dict[str, str]:
     """Return dpkg's state of each package. A package that must be reinstalled has the state `reinstreq`."""
     fields = "${binary:Package} ${db:Status-Status} ${db:Status-Eflag}\\n"
@@ -169,6 +190,6 @@ def _unfinished(apt: Apt) -> list[str]:
     return names or (["dpkg"] if has_journal else [])
 
 
-def _some(names: list[str]) -> str:
-    more = f" and {len(names) - 3} more" if len(names) > 3 else ""
-    return ", ".join(names[:3]) + more
+def _some(names: list[str], limit: int = 3) -> str:
+    more = f" and {len(names) - limit} more" if len(names) > limit else ""
+    return ", ".join(names[:limit]) + more
