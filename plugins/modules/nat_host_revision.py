@@ -32,6 +32,10 @@ revision:
   returned: success
   type: str
   sample: 3f0c9a1be27d
+ready:
+  description: False if C(evernat status) shows the node as not ready. Its disk should then not be copied.
+  returned: success
+  type: bool
 system:
   description: The operating system and its release.
   returned: success
@@ -44,8 +48,15 @@ from xml.etree.ElementTree import ParseError
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.evernat.aws.plugins.module_utils._impl.host_revision import files, revision, system
+from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify import parse_status, unready_nodes
 
 LIST_PACKAGES_COMMAND = ["dpkg-query", "--show", "--showformat", "${db:Status-Status} ${binary:Package} ${Version}\\n"]
+STATUS_COMMAND = ["/usr/local/bin/evernat", "status", "--json"]
+
+
+def is_ready(module: AnsibleModule) -> bool:
+    status = parse_status({"stdout": module.run_command(STATUS_COMMAND)[1]})
+    return status.get("this_host") not in unready_nodes(status)
 
 
 def main() -> None:
@@ -58,7 +69,7 @@ def main() -> None:
         module.fail_json(msg=f"Could not compute this node's revision: {type(error).__name__}: {error}")
     if not module.check_mode:
         os.sync()
-    module.exit_json(changed=False, revision=config_hash, system=system())
+    module.exit_json(changed=False, revision=config_hash, system=system(), ready=is_ready(module))
 
 
 if __name__ == "__main__":

@@ -20,6 +20,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._impl.host_verify impo
     fatal_troubles,
     is_active_node,
     parse_status,
+    unready_nodes,
 )
 
 DRY_RUN_KINDS = ("ec2", "fencing")  # their fix in `evernat status` is to run `verify`
@@ -95,6 +96,8 @@ def _status(
 
 def _node_role(pair: Mapping[str, Any], host: str) -> str:
     """Describe whether a node is active or a standby."""
+    if host in unready_nodes(pair):
+        return "is in the cluster, but NOT ready to take over."
     if "services" in pair:
         served = " and ".join(each["name"] for each in pair["services"] or () if each["holder"] == host)
         return f"is active for {f'the clients of {served}' if served else 'no clients'}, and can take over the others."
@@ -164,17 +167,20 @@ def _unverified(
 
 
 def summary(pair: Mapping[str, Any], hosts: Sequence[Mapping[str, Any]]) -> str:
-    """Summarize a healthy cluster and how to log in. `hosts` contains each node's variables."""
+    """Summarize a verified cluster and how to log in. `hosts` contains each node's variables."""
     first = hosts[0]
     shared = {"elastic_ip": first.get("cluster_egress_ip", ""), "holder": pair.get("holder", "")}
     served = ", ".join(
         f"{each['holder']} is active for {each['elastic_ip']}" for each in pair.get("services", [shared])
     )
     logins = " or ".join(map(_login, hosts))
-    return (
-        f"{first['cluster_name']} is healthy: {served}, and {'the other' if len(hosts) == 2 else 'another'} node could"
-        f" take over. To log in: {'. '.join(filter(None, [logins, first.get('evernat_owners_part')]))}"
-    )
+    if unready := unready_nodes(pair):
+        subject = f"{' and '.join(unready)} {'is' if len(unready) == 1 else 'are'}"
+        state = f"needs attention: {served}, but {subject} NOT ready to take over (see evernat status)"
+    else:
+        state = f"is healthy: {served}, and {'the other' if len(hosts) == 2 else 'another'} node could take over"
+    access = ". ".join(filter(None, [logins, first.get("evernat_owners_part")]))
+    return f"{first['cluster_name']} {state}. To log in: {access}"
 
 
 def _login(host: Mapping[str, Any]) -> str:

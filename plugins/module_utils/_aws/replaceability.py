@@ -60,6 +60,11 @@ class Obstacle(Enum):
         "{name} has changed since its image {image} was created, so it would be replaced with outdated settings,"
         f" packages or SSH keys{RUN_SITE}"
     )
+    NOT_READY = (
+        "{name} gets no new image while it is not ready, because a replacement would inherit its fault. It keeps any"
+        " earlier image, which lacks later changes. Fix the problem that evernat status shows, and run the playbook"
+        " site."
+    )
     NO_INTERFACE = f"{NOT_REPLACED}its primary ENI is not retained for the replacement{RUN_SITE}"
     NO_ELASTIC_IP = (
         f"{NOT_REPLACED}there is no Elastic IP for the host itself. The playbook site allocates one if the quota"
@@ -82,7 +87,7 @@ class Obstacle(Enum):
 
 
 # If one of these remains at the end of `site`, only the user can remove it.
-NEEDS_USER = (Obstacle.NO_ELASTIC_IP, Obstacle.OTHER_SYSTEM, Obstacle.UNTESTED_KEY)
+NEEDS_USER = (Obstacle.NOT_READY, Obstacle.NO_ELASTIC_IP, Obstacle.OTHER_SYSTEM, Obstacle.UNTESTED_KEY)
 # Fixing these takes the running instance.
 NEEDS_INSTANCE = (Obstacle.NO_TEMPLATE, Obstacle.NO_IMAGE, Obstacle.NO_INTERFACE)
 
@@ -101,6 +106,8 @@ def must_be_rebuilt(host: Host) -> bool:
 
 
 def _instance_obstacles(host: Host, required: Requirements) -> Iterator[Obstacle]:
+    if not host.is_ready:
+        yield Obstacle.NOT_READY
     # An instance that launches with an existing ENI gets no auto-assigned public IP, whose owner is "amazon".
     owner = primary_interface(host.instance).get("Association", {}).get("IpOwnerId", "amazon")
     if required.public_address and owner == "amazon":

@@ -43,7 +43,8 @@ class Host:
     """The AWS resources of one host. Missing resources are empty."""
 
     name: str
-    revision: str = ""  # fingerprint of the disk contents; empty if the host was not queried
+    revision: str = ""  # fingerprint of the disk contents; empty if the host was not queried, or is not ready
+    is_ready: bool = True  # according to `evernat status`
     instance: AwsObject = field(default_factory=dict)
     images: Sequence[AwsObject] = ()
     snapshots: Sequence[AwsObject] = ()

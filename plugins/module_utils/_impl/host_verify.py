@@ -96,6 +96,11 @@ def fatal_troubles(pair: Mapping[str, Any]) -> list[dict[str, Any]]:
     ]
 
 
+def unready_nodes(pair: Mapping[str, Any]) -> list[str]:
+    """Return the nodes that a status shows as not ready."""
+    return [each["name"] for each in pair.get("hosts") or () if not each.get("ready", True)]
+
+
 def is_active_node(pair: Mapping[str, Any], host: str) -> bool:
     """Return whether a node is active for its own zone's egress IP, or for the floating ENI."""
     if pair.get("services"):

@@ -238,3 +238,18 @@ def test_an_instance_joins_a_group_that_refuses_it_at_first(account: Account, fa
     account.aws.faults.add(Fault(action="AttachInstances", **fault))
     assert not replacement(account).get("warnings")
     assert [each["InstanceId"] for each in group(account)["Instances"]] == ids
+
+
+def test_a_node_keeps_its_earlier_image_until_it_is_ready(account: Account) -> None:
+    def image() -> str:
+        return own(account, "describe_images", "Images", "nat-b")["ImageId"]
+
+    earlier = image()
+    disks = {"nat-b": {"evernat_revision": {"revision": "broken", "ready": False}}}
+    for is_check, options in ((True, {}), (False, {}), (False, {"verify_only": True})):
+        result = account.run("nat_replacement", is_check, disks, **options)
+        [warning] = result["warnings"]
+        assert warning.startswith("nat-b gets no new image while it is not ready")
+        assert (result["changed"], image()) == (False, earlier)
+    assert replacement(account, "fixed")["warnings"] == []
+    assert image() != earlier

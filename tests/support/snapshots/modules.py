@@ -104,7 +104,11 @@ CASES = [
         "a host tells its revision",
         "nat_host_revision",
         {},
-        {"dpkg-query": [(0, "installed a 1\nconfig-files b 2\ninstalled c 3")], "cibadmin": [(0, "<cib/>")]},
+        {
+            "dpkg-query": [(0, "installed a 1\nconfig-files b 2\ninstalled c 3")],
+            "cibadmin": [(0, "<cib/>")],
+            "/usr/local/bin/evernat": [(1, '{"this_host": "b", "hosts": [{"name": "b", "ready": false}]}')],
+        },
         returns={"files": ["a.conf"], "revision": "3f0c9a1be27d", "system": "debian-13"},
     ),
     Case(

@@ -44,7 +44,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autosc
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.launch_templates import ReplacementSettings
 
 # The result of nat_host_revision for each host that was queried, by name.
-Disks = Mapping[str, Mapping[str, str]]
+Disks = Mapping[str, Mapping[str, Any]]
 WAIT_MESSAGE = (
     "EC2 is copying the instances' disks, which takes a few minutes. Clients are not affected. If you interrupt this,"
     " run site again: until then, a lost instance does not come back in its current state."
@@ -111,10 +111,16 @@ def _discover(wanted: Mapping[str, Any], disks: Disks, apis: Mapping[str, Any]) 
     _steps, found = execute(
         find(wanted["name"], {name: disks.get(name, {}).get("revision", "") for name in names}), apis
     )
-    hosts = [replace(host, system=disks.get(host.name, {}).get("system", "")) for host in found]
+    hosts = [_with_disk(host, disks.get(host.name, {})) for host in found]
     is_encrypted = wanted["encrypt_volumes"] or any(each.get("Encrypted") for host in hosts for each in host.snapshots)
     key = execute(find_customer_key(), apis)[1] if is_encrypted else ""
     return hosts, Requirements(wanted["public_addresses"], _wanted_system(wanted), key)
+
+
+def _with_disk(host: Host, disk: Mapping[str, Any]) -> Host:
+    """Add what the node has reported. Without a revision, a node that is not ready keeps its newest image."""
+    host = replace(host, system=disk.get("system", ""))
+    return host if disk.get("ready", True) else replace(host, revision="", is_ready=False)
 
 
 def _wanted_system(wanted: Mapping[str, Any]) -> str:
@@ -127,7 +133,7 @@ def _eligible(hosts: Sequence[Host], required: Requirements, check_mode: bool) -
     """Return the hosts for which replacement can be set up."""
     hosts = [host for host in hosts if Obstacle.NO_ELASTIC_IP not in obstacles(host, required)]
     if check_mode:  # a host that is new or does not exist yet has no revision
-        return [host if host.images else replace(host, revision="new") for host in hosts]
+        return [host if host.images or not host.is_ready else replace(host, revision="new") for host in hosts]
     return [host for host in hosts if host.instance]
 
 

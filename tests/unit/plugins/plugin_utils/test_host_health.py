@@ -248,6 +248,13 @@ def test_a_healthy_cluster_takes_one_line() -> None:
     )
 
 
+def test_the_summary_names_a_node_that_is_not_ready() -> None:
+    nodes = [{"name": "nat-a", "ready": True}, {"name": "nat-b", "ready": False}]
+    assert summary({"holder": "nat-a", "hosts": nodes}, HOSTS).startswith(
+        "nat needs attention: nat-a is active for 198.51.100.7, but nat-b is NOT ready to take over"
+    )
+
+
 def test_the_summary_has_each_azs_active_node_and_the_steps_for_another_account() -> None:
     served = [{"elastic_ip": f"198.51.100.{n}", "holder": f"nat-{n}"} for n in (1, 2)]
     part = {"ansible_port": 2222, "ansible_user": "ubuntu", "evernat_owners_part": "Ask its owner."}
