@@ -38,6 +38,12 @@
   changed_when: true
   when: __cluster_restarts | length > 0 and not __cluster_wants_boot
 
+- name: Refresh the pending updates in the status
+  ansible.builtin.command: "{{ __cluster_command }} updates tell"
+  changed_when: false
+  failed_when: false  # Debian's daily job repeats this
+  when: not __cluster_wants_boot
+
 - name: Reboot the node
   ansible.builtin.reboot:
     reboot_timeout: "{{ cluster_boot_timeout }}"

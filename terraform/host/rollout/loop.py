@@ -263,7 +263,9 @@ class Run:
             waits.answer(waits.instances, missing, lambda: self._launch_errors(absent) + self._aws_errors.recent())
         if waits.routes and waits.needs_answer(waits.routes):
             unrouted = list(readiness.unready_routes(view.target, report, vpc, self._is_bypassed(view.target, vpc)))
-            waits.answer(waits.routes, unrouted or self._node.blocked_traffic())
+            # A peer that takes over the route tables restarts its watcher, and then needs a moment to be ready.
+            unready = readiness.unready_instances(view.target, view.reports, report.status)
+            waits.answer(waits.routes, unrouted or [*unready.values()] or self._node.blocked_traffic())
 
     def _is_bypassed(self, target: Target, vpc: clients.Vpc) -> bool:
         variables = target.config.variables

@@ -71,6 +71,17 @@ def result(world: World) -> tuple[object, ...]:
     return world.outcome, world.lifecycle, world.writes, is_locked, "hosts/failed.json" in world.objects
 
 
+def test_the_wait_for_the_routes_ends_only_when_the_peer_is_ready_again(prepare: Prepare) -> None:
+    world = prepare(settled)
+    world.begin_attempt("routes")
+    world.is_peer_ready = False
+    world.run(120)
+    assert world.outcome == ""
+    world.is_peer_ready = True
+    world.run()
+    assert world.outcome == "ready"
+
+
 # --- cutovers
 
 

@@ -30,7 +30,11 @@
       - path: /etc/systemd/system/evernat-session-manager.timer
         content: "{{ lookup('ansible.builtin.template', 'session-manager.timer.j2') }}"
         state: "{{ 'file' if __cluster_wanted.session_manager else 'absent' }}"
-      - {path: /var/lib/evernat/patching.json, state: absent, when: "{{ not __cluster_has_window }}"}
+      # A later window would restore the last result from Pacemaker's copy. If Pacemaker does not run, there is no copy.
+      - path: /var/lib/evernat/patching.json
+        state: absent
+        then: sh -c 'timeout 30 attrd_updater --name evernat-patching --private --delete || true'
+        when: "{{ not __cluster_has_window }}"
     services:
       - name: evernat-patch.timer
         started: "{{ __cluster_has_window }}"
