@@ -107,6 +107,7 @@ def test_a_window_patches_and_reboots_both_nodes_and_pages_nobody(pair, clients)
     assert "Last patch run: " in pair.run(standby, "evernat", "status")
     assert (len(unattended.alarm_states(pair.lab)), unattended.pages(pair.lab)) == (2, [])
     assert [each["text"] for each in pair.webhook.told if each["event"] == "trouble"] == []
+    assert "Starting" not in pair.lab.hosts[holder].journal("--unit=evernat-metrics")
 
 
 def test_an_update_that_breaks_forwarding_spares_the_working_node_and_alarms(pair):

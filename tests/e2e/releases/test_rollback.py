@@ -10,18 +10,18 @@ from tests.support.e2e import unattended
 from tests.support.e2e.names import lab_name
 from tests.support.terraform.cluster import Clients, cluster_on_lab
 
-RELEASE = "660631d7"
-VERSION = "0.6.0"
+RELEASE = "0a3eb19e"
+VERSION = "0.7.0"
 
 
 def assert_rolled_back(pair):
-    """Check that the nodes run the release, install updates daily as it expects, can be patched and can fail over."""
+    """Check that the nodes run the release, keep their window, can be patched and can fail over."""
     services = Services(pair)
     services.wait_settled()
     for node in pair.lab.pair():
         status = unattended.status(pair, node)
         assert (status["version"], status["troubles"]) == (VERSION, [])
-        assert unattended.WINDOW_CONF not in pair.run(node, "ls", "/etc/apt/apt.conf.d")
+        assert unattended.WINDOW_CONF in pair.run(node, "ls", "/etc/apt/apt.conf.d")
 
     assert unattended.patch_now(pair, node)["result"] == "succeeded"
 
@@ -42,7 +42,6 @@ def test_a_rollback_with_ansible_loses_no_packet(tmp_path):
         released.unpack(RELEASE, tmp_path)
 
         def roll_back():
-            pair.playbook("site", "-e", "cluster_maintenance_window=")
             pair.install(tmp_path)
             pair.playbook("site")
 
@@ -61,7 +60,6 @@ def test_a_rollback_with_terraform_replaces_nothing_and_loses_no_packet(installe
         with Clients(cluster.lab) as clients:
             clients.add("client")
 
-            cluster.apply(settings=None)
             cluster.use_module(RELEASE)
             cluster.apply(settings=window)
 

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from lab.hosts.image import MIRROR
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import Pair
@@ -12,15 +14,14 @@ from tests.support.e2e import unattended
 from tests.support.e2e.names import lab_name
 from tests.support.e2e.released_cluster import build
 
-RELEASE = "660631d7"
 
-
-def test_the_upgrade_loses_no_packet_and_keeps_the_last_result(tmp_path):
-    with Lab(LabSettings(name=lab_name("releasewindow"), delays=QUICK_DELAYS)) as lab:
+@pytest.mark.parametrize("release", ["660631d7", "0a3eb19e"])
+def test_the_upgrade_loses_no_packet_and_keeps_the_last_result(tmp_path, release):
+    with Lab(LabSettings(name=lab_name(f"window{release[:4]}"), delays=QUICK_DELAYS)) as lab:
         lab.aws.settings.unseen = ("instance-profile",)
         pair = Pair(lab)
         pair.set_variables({"provision_failover": "elastic_ip", "cluster_maintenance_window": unattended.window(86400)})
-        build(RELEASE, pair, tmp_path)
+        build(release, pair, tmp_path)
         services = Services(pair)
         services.wait_settled()
         before = unattended.patch_now(pair, lab.pair()[0])

@@ -151,6 +151,18 @@ def wait_until_no_run_is_open(pair):
     wait_for("no patch run is open", are_all_closed, RUN_SECONDS, lambda: journals(pair))
 
 
+def wait_for_result(pair, replacement):
+    """Wait until a replacement has learned the last result from its peers, and check that it has begun no run."""
+
+    def has_learned():
+        time.sleep(2)
+        stored = pair.run(replacement, "cat", "/var/lib/evernat/patching.json", check=False)
+        return replacement in stored and json.loads(stored)["last_run"]
+
+    wait_for("the replacement knows the last result", has_learned, RUN_SECONDS, lambda: journals(pair))
+    assert read_progress(pair, replacement)["run"] == 0
+
+
 def read_progress(pair, instance):
     return json.loads(pair.run(instance, "cat", "/var/lib/evernat/patching.json"))
 
