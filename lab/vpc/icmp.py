@@ -1,10 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Build ICMP errors as an AWS internet gateway delivers them, with the private address in the embedded packet.
-
-The fabric's gateway rewrites only outer headers, so an error from the lab's internet would refer to a public address
-that no host has.
-"""
+"""Build ICMP errors as an AWS internet gateway delivers them, with the private address in the embedded packet."""
 
 from __future__ import annotations
 

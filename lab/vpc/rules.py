@@ -21,6 +21,7 @@ an unknown flow counts as a new flow and needs an ingress rule.
 
 from __future__ import annotations
 
+import ipaddress
 import re
 import zlib
 from collections.abc import Iterable, Mapping
@@ -206,12 +207,24 @@ def emptying(ruleset: str) -> str:
 def public_addresses(network: Network, live: frozenset[str] = frozenset()) -> str:
     """Return the rules that map private to public addresses. `live` has the interfaces of running hosts."""
     public = sorted(pair for each in network.interfaces for pair in each.public_ips)
-    lines = ["flush map ip vpc public_of", "flush map ip vpc private_of"]
+    lines = ["flush map ip vpc public_of", "flush map ip vpc private_of", "flush chain ip vpc icmp_errors"]
     for private, address in public:
         lines.append(f"add element ip vpc public_of {{ {private} : {address} }}")
         lines.append(f"add element ip vpc private_of {{ {address} : {private} }}")
+        lines.append(_icmp_error_rule(address, private))
     lines += [f"flush chain ip vpc propagating_{chain}" for chain in ("in", "forward", "out")]
     return "\n".join([*lines, *_propagating(network, live), ""])
+
+
+def _icmp_error_rule(public: str, private: str) -> str:
+    """Return the rule that translates the source address of the packet that an ICMP error quotes.
+
+    nft does not update the checksum for this, so the difference goes into two unused bytes of the ICMP header.
+    """
+    old = int(ipaddress.ip_address(public))
+    new = int(ipaddress.ip_address(private))
+    source, unused = "@th,160,32", "@th,32,16"
+    return f"add rule ip vpc icmp_errors {source} {old} {source} set {new} {unused} set {(old - new) % 0xFFFF}"
 
 
 def _propagating(network: Network, live: frozenset[str]) -> Iterable[str]:
@@ -259,11 +272,14 @@ _CHAINS = f"""\
   }}
   chain propagating_out {{
   }}
+  chain icmp_errors {{
+  }}
   chain before_tracking {{
     type filter hook prerouting priority raw; policy accept;
     iifname "lo" accept
     iifname "{INTERNET_DEVICE}" ip daddr @cidrs drop
     iifname "{INTERNET_DEVICE}" ip saddr @cidrs drop
+    iifname "{INTERNET_DEVICE}" icmp type destination-unreachable jump icmp_errors
     iifname "{INTERNET_DEVICE}" jump propagating_in
     iifname "{INTERNET_DEVICE}" ip daddr set ip daddr map @private_of
     iifname "{INTERNET_DEVICE}" ip daddr != @cidrs drop

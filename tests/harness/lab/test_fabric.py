@@ -400,6 +400,16 @@ def test_an_icmp_error_is_related_to_tracked_flows_only(
             host.recv(100)
 
 
+def test_an_icmp_error_of_the_internet_reaches_its_socket(fabric: Fabric) -> None:
+    fabric.apply(with_group(SecurityGroup("sg-nat", ())))
+    with udp(fabric.namespace("a"), FLOATING, 4002) as host:
+        host.connect((SERVER, 4003))
+        host.settimeout(30)
+        host.send(b"nobody listens")
+        with pytest.raises(ConnectionRefusedError):
+            host.recv(100)
+
+
 # --- instance metadata ------------------------------------------------------------------------------------------------
 
 
