@@ -115,6 +115,10 @@ class _Handler(MotoRequestHandler):
     def log_request(self, code: Any = "-", size: Any = "-") -> None:
         """The call log is elsewhere."""
 
+    def log_error(self, format: str, *args: Any) -> None:
+        """Print nothing for a client that has given up on a slow response, which ends TLS with an error."""
+        log.debug(format, *args)
+
     def date_time_string(self, timestamp: float | None = None) -> str:
         """The Date header, by the listener's clock."""
         return super().date_time_string(self.server.settings.now().timestamp() if timestamp is None else timestamp)

@@ -27,6 +27,7 @@ RELEASES = ("trixie", "bookworm")  # Debian 13, Debian 12
 ADMIN_UID = 1000
 BUILD_TIMEOUT = 900.0  # seconds
 FIRST_INHERITED = 100  # the lowest number of a file that a builder's tools inherit
+_held_locks: set[int] = set()  # the only files that they inherit: the emulator's sockets would use up the low numbers
 
 # What a host has before any role has run.
 INSTALLED = """
@@ -192,9 +193,11 @@ def _inherited(file: TextIO) -> Iterator[None]:
     mmdebstrap names files of its own in commands for /bin/sh, and dash reads numbers of one digit only.
     """
     copy = fcntl.fcntl(file, fcntl.F_DUPFD, FIRST_INHERITED)
+    _held_locks.add(copy)
     try:
         yield
     finally:
+        _held_locks.remove(copy)
         os.close(copy)
 
 
@@ -268,7 +271,7 @@ def run(argv: Sequence[str | Path], log: Path, timeout: float = BUILD_TIMEOUT) -
                 stdout=output,
                 stderr=output,
                 timeout=timeout,
-                close_fds=False,  # the lock goes along
+                pass_fds=tuple(_held_locks),
             )
         except subprocess.TimeoutExpired:
             raise ImageError(f"{argv[0]} took longer than {timeout:g} s (see {log})") from None
