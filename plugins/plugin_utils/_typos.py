@@ -61,6 +61,7 @@ def check_names(
         if intended and _is_typo(name, given[name], options[intended], intended):
             typos[name] = intended
         elif intended or is_like_ours:
+            intended = intended or _with_other_prefix(name, options)
             hint = f" Did you mean {intended}?" if intended else ""
             warnings.append(f"{name} is not a variable of evernat.aws, and has no effect on the cluster.{hint}")
     return typos, warnings
@@ -118,6 +119,13 @@ def _misspelled_prefix(name: str, known: Iterable[str]) -> str:
     return "".join(
         f"{word}_{end}" for word in difflib.get_close_matches(first, near, n=1, cutoff=STRICT_TYPO_SIMILARITY)
     )
+
+
+def _with_other_prefix(name: str, known: Iterable[str]) -> str:
+    """Return the variables of other roles that have this name after their prefix, joined by "or"."""
+    prefix, _unused, end = _normalize(name).partition("_")
+    others = [each for each in known if ROLE_VARIABLE_PATTERN.match(each) and not each.startswith(prefix)]
+    return " or ".join(each for each in others if each.partition("_")[2] == end)
 
 
 def _normalize(name: str) -> str:

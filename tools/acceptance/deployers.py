@@ -137,6 +137,8 @@ class Terraform(Deployer):
         try:
             self._run("destroy", "-auto-approve")
         except Failure as error:
+            if not self.account.are_credentials_valid():
+                raise
             self.retried["The first destroy, which was repeated"] = str(error)
             time.sleep(DESTROY_RETRY_SECONDS)
             self._run("destroy", "-auto-approve")

@@ -291,3 +291,12 @@ def test_a_failed_destroy_is_repeated_once_and_reported(failures, monkeypatch):
         terraform.remove()
     assert workspace.run.call_count == min(failures + 1, 2)
     assert [*terraform.retried.values()] == ["unexpected state 'available'"] * min(failures, 1)
+
+
+def test_destroy_is_not_repeated_with_expired_credentials(monkeypatch):
+    monkeypatch.setattr(deployers.time, "sleep", lambda _seconds: pytest.fail("it waits"))
+    workspace = Mock(**{"run.side_effect": Failure("ExpiredToken")})
+    account = Mock(**{"are_credentials_valid.return_value": False})
+    with pytest.raises(Failure, match="ExpiredToken"):
+        deployers.Terraform(account, workspace, "nat-test-1", "192.0.2.1/32", {}).remove()
+    assert workspace.run.call_count == 1

@@ -161,3 +161,12 @@ def test_no_slip_is_seen_of_what_has_its_value() -> None:
 )
 def test_a_value_that_would_fit_our_variable_makes_a_slip_certain(name: str, value: Any, is_slip: bool) -> None:
     assert bool(check_names({name: value}, KNOWN)[0]) == is_slip
+
+
+@pytest.mark.parametrize(
+    ("name", "meant"), [("provision_fencing", "cluster_fencing"), ("Router-Tags", "provision_tags")]
+)
+def test_a_variable_with_another_roles_prefix_gets_a_hint(name: str, meant: str) -> None:
+    typos, [warning] = check_names({name: "x"}, KNOWN)
+    assert typos == {}  # it may be the user's own
+    assert warning.endswith(f" Did you mean {meant}?")
