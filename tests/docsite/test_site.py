@@ -64,6 +64,9 @@ def phone():
         ("conntrack", "docs/configuration.html"),
         ("RouteAlreadyExists", "docs/migration-terraform.html"),
         ("rollback", "docs/upgrading.html"),
+        ("single_nat_gateway", "docs/planning.html"),
+        ("single instance", "docs/planning.html"),
+        ("static ip", "docs/planning.html"),
     ],
 )
 def test_the_answer_is_the_first_result(phone, address, word, answer):
