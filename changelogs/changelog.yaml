@@ -611,24 +611,65 @@ releases:
   0.7.1:
     changes:
       bugfixes:
+      - A check that fails while clients work, such as ``cluster_path_targets`` that
+        block the egress IP, causes one failover instead of one every ten minutes.
       - A throttled call at shutdown no longer gets a stopped instance replaced, and
         a stale read no longer keeps a terminated one from being replaced. ``poweroff``
         on an instance takes up to 9 s longer.
       - A webhook whose response has no ``Content-Length`` no longer receives the
         same event again and again.
+      - After an unanswered write, the standby no longer reclaims an Elastic IP that
+        a bypass or an operator has freed.
+      - EC2 writes of up to 8 s no longer move an Elastic IP back and forth, or roll
+        a switchover back. A request that is lost during a failover costs about 7
+        s more.
+      - Terraform - a new cluster shows no replication warning after ``apply``.
       - Terraform - an instance does not repeat a playbook because a later AWS call
         has failed, and a settled cluster does not reread known subnets.
+      - The acceptance test does not repeat ``destroy`` when the credentials have
+        expired.
       - The acceptance test's IAM policy allows it to remove GuardDuty's endpoint
         and security group.
       - The instances no longer send a request into a connection that AWS has closed.
       - The instances read responses of up to 16 MiB instead of 1 MiB, which 40 route
         tables of 100 routes exceeded.
+      - The maintenance window and ``upgrade`` remove old kernels, which would have
+        filled the disk on Debian 13.
+      - The maintenance window installs a fixed package on a broken standby, even
+        if no patch run has broken it.
+      - The metrics timer no longer logs each start.
+      - Turning the maintenance window off and on no longer restores an old result,
+        and ``upgrade`` clears the warning ``updates`` at once.
+      - bypass - stays behind the cluster's firewall, or warns that it does not.
+      - check_plan.py - refuses to delete an inline default route, or a NAT instance
+        that a route table outside the state uses.
       - site - waits up to a minute for an account's first Auto Scaling group to accept
         its instance.
+      - site, verify - the summary names a node that is not ready, and that node keeps
+        its earlier image.
+      - teardown - lists every route that it breaks.
+      minor_changes:
+      - A replacement no longer installs updates without testing them. It waits for
+        the next maintenance window, or for ``evernat patch --now``.
+      - A variable with another role's prefix gets a hint.
+      - Terraform - the examples route all private tables of the VPC module, instead
+        of only the first. Check your copy for tables without a default route. If
+        you adopt the new lines, each existing route needs a ``moved`` block.
+      - The manual states the cost of AWS Config while a peer is missing, and the
+        yearly renewal of Terraform's AMI. See the production checklist.
+      - Updates that apt keeps back, for example because of a hold, make a patch run
+        ``incomplete``, and make ``upgrade`` fail after it has installed all others.
+      - teardown, bypass, to_nat_gateways - a setting that matches nothing stops the
+        command, unless another setting is an ID in this account. Matching tags had
+        let one account's settings remove another account's cluster.
       release_summary: Released on 2027-01-03. Terraform users need this version.
         AWS closes idle connections, and the instances of earlier versions then repeat
         their playbook without end, so that a migration from a NAT gateway can stop
         after the gateway is deleted.
     fragments:
+    - guards.yml
+    - moves.yml
+    - small.yml
+    - updates.yml
     - wire.yml
     release_date: '2027-01-03'
