@@ -671,11 +671,11 @@ only the role is left, without its profile:
   answers: {get_instance_profile: NoSuchEntity}
 a host takes clients back that had a NAT gateway already:
   run: teardown
-  differs: {rtb-private: {Routes.1.NetworkInterfaceId: null, Routes.1.NatGatewayId: nat-new}}
+  differs: {rtb-private: {Routes.1.NetworkInterfaceId: null, Routes.1.InstanceId: null, Routes.1.NatGatewayId: nat-new}}
   until: terminate_instances
 a host takes clients back that had a peering already:
   run: teardown
-  differs: {rtb-private: {Routes.1.NetworkInterfaceId: null, Routes.1.VpcPeeringConnectionId: pcx-new}}
+  differs: {rtb-private: {Routes.1.NetworkInterfaceId: null, Routes.1.InstanceId: null, Routes.1.VpcPeeringConnectionId: pcx-new}}
   until: terminate_instances
 the hosts are gone, and their interfaces have their Elastic IPs:
   run: teardown
