@@ -10,7 +10,11 @@ from typing import Any
 from lab import ROOT
 
 # Files that are copied unchanged from the repository.
-COPIED = {path.read_text(): f"(as {path.relative_to(ROOT)})" for path in (ROOT / "roles").glob("router/files/*")}
+COPIED = {
+    path.read_text(): f"(as {path.relative_to(ROOT)})"
+    for path in (ROOT / "roles").glob("router/files/*")
+    if path.is_file()
+}
 
 AGENTS = "/library.json"  # the packed node library
 
