@@ -44,7 +44,6 @@ class Host:
 
     name: str
     revision: str = ""  # fingerprint of the disk contents; empty if the host was not queried, or is not ready
-    is_ready: bool = True  # according to `evernat status`
     instance: AwsObject = field(default_factory=dict)
     images: Sequence[AwsObject] = ()
     snapshots: Sequence[AwsObject] = ()
@@ -55,6 +54,7 @@ class Host:
     group: AwsObject = field(default_factory=dict)  # the Auto Scaling group
     interfaces: Sequence[AwsObject] = ()  # retained primary ENIs of this instance and its predecessors
     system: str = ""  # the operating system, such as debian-13; empty if the host was not queried
+    is_ready: bool = True  # according to `evernat status`
 
     @property
     def is_spot(self) -> bool:
