@@ -50,7 +50,8 @@ def user_on_lab(tool, folder, profile="default"):
         lab = stack.enter_context(AcceptanceLab(LabSettings(name=lab_name("acc"))))
         settings = lab.aws.settings
         settings.adopt(PROFILES[profile])
-        settings.elastic_ip_quota, settings.nat_gateway_delay, settings.image_delay = 4, 8.0, 8.0
+        settings.elastic_ip_quota, settings.nat_gateway_delay = 4, 8.0
+        settings.image_delay = 30.0  # AWS takes minutes; this outlasts a request into a vanished connection
         settings.vcpu_quota, settings.stale_reads = 10, 2.0
         add_load_balancer(lab.client, settings.region)
         credentials = user_credentials(lab.client, tool)
