@@ -18,10 +18,6 @@ provider "aws" {
   region = "eu-west-1"
 }
 
-locals {
-  azs = ["eu-west-1a", "eu-west-1b", "eu-west-1c"]
-}
-
 module "vpc" {
   #checkov:skip=CKV_TF_1:A registry module is pinned by its version.
   source  = "terraform-aws-modules/vpc/aws"
@@ -29,7 +25,7 @@ module "vpc" {
 
   name            = "example"
   cidr            = "10.0.0.0/16"
-  azs             = local.azs
+  azs             = ["eu-west-1a", "eu-west-1b", "eu-west-1c"]
   public_subnets  = ["10.0.1.0/24", "10.0.2.0/24", "10.0.3.0/24"]
   private_subnets = ["10.0.11.0/24", "10.0.12.0/24", "10.0.13.0/24"]
 }
@@ -39,7 +35,7 @@ module "nat" {
 
   # The keys must be known at plan time, so they are the AZs' names rather than IDs.
   zones = {
-    for index, az in local.azs : az => {
+    for index, az in module.vpc.azs : az => {
       subnet_id    = module.vpc.public_subnets[index]
       route_tables = { for number, id in module.vpc.private_route_table_ids : "private-${number}" => id if number % length(module.vpc.azs) == index }
     }
