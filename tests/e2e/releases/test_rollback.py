@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Roll a cluster with a maintenance window back to the last release with each tool, as docs/upgrading.md describes."""
 
+from evernat import __version__
 from lab import released
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.pair import Pair
@@ -52,13 +53,20 @@ def test_a_rollback_with_ansible_loses_no_packet(tmp_path):
         assert_rolled_back(pair)
 
 
-def test_a_rollback_with_terraform_replaces_nothing_and_loses_no_packet(installed, tmp_path):
+def test_an_upgrade_and_a_rollback_with_terraform_replace_nothing_and_lose_no_packet(installed, tmp_path):
     window = {"cluster_maintenance_window": unattended.window(86400)}
     with cluster_on_lab(lab_name("tfrollback"), tmp_path) as cluster:
+        cluster.use_module(RELEASE)
         cluster.apply(zones={"a": cluster.zone(0)}, failover="elastic_ip", settings=window)
         before = cluster.identity()
         with Clients(cluster.lab) as clients:
             clients.add("client")
+
+            cluster.use_module()
+            cluster.apply()
+            for node in cluster.lab.pair():
+                status = unattended.status(cluster, node)
+                assert (status["version"], status["troubles"]) == (__version__, [])
 
             cluster.use_module(RELEASE)
             cluster.apply(settings=window)
