@@ -97,7 +97,7 @@ def test_each_migration_routes_all_private_tables(tables: int, tmp_path: Path) -
         net = root.create_network(public=3, private=tables)
         migration.write_stand_ins(tmp_path, net.public, net.tables)
         address = root.ec2.allocate_address(Domain="vpc")["PublicIp"]
-        root.ec2.describe_addresses()  # the first read misses a new address, and the reader's is not new
+        root.aws.settings.unseen_for = 0  # a first read can miss a new address, but the reader's is old
         for steps, start in MIGRATIONS.items():
             if tables == 1 and "several" in steps:  # one table has one gateway
                 continue
