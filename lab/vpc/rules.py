@@ -207,24 +207,32 @@ def emptying(ruleset: str) -> str:
 def public_addresses(network: Network, live: frozenset[str] = frozenset()) -> str:
     """Return the rules that map private to public addresses. `live` has the interfaces of running hosts."""
     public = sorted(pair for each in network.interfaces for pair in each.public_ips)
-    lines = ["flush map ip vpc public_of", "flush map ip vpc private_of", "flush chain ip vpc icmp_errors"]
+    lines = ["flush map ip vpc public_of", "flush map ip vpc private_of"]
+    lines += [f"flush chain ip vpc icmp_errors_{chain}" for chain in ("in", "out")]
     for private, address in public:
         lines.append(f"add element ip vpc public_of {{ {private} : {address} }}")
         lines.append(f"add element ip vpc private_of {{ {address} : {private} }}")
-        lines.append(_icmp_error_rule(address, private))
+        lines += _icmp_error_rules(address, private)
     lines += [f"flush chain ip vpc propagating_{chain}" for chain in ("in", "forward", "out")]
     return "\n".join([*lines, *_propagating(network, live), ""])
 
 
-def _icmp_error_rule(public: str, private: str) -> str:
-    """Return the rule that translates the source address of the packet that an ICMP error quotes.
+def _icmp_error_rules(public: str, private: str) -> list[str]:
+    """Return the rules that translate the address in the packet that an ICMP error quotes, in both directions.
 
-    nft does not update the checksum for this, so the difference goes into two unused bytes of the ICMP header.
+    nft does not update the checksum for this, so the difference goes into unused bytes of the ICMP header. Each
+    direction has its own two, because an error from one instance to another's public address passes both.
     """
-    old = int(ipaddress.ip_address(public))
-    new = int(ipaddress.ip_address(private))
-    source, unused = "@th,160,32", "@th,32,16"
-    return f"add rule ip vpc icmp_errors {source} {old} {source} set {new} {unused} set {(old - new) % 0xFFFF}"
+    outer = int(ipaddress.ip_address(public))
+    inner = int(ipaddress.ip_address(private))
+
+    def rule(chain: str, address: str, unused: str, old: int, new: int) -> str:
+        return f"add rule ip vpc {chain} {address} {old} {address} set {new} {unused} set {(old - new) % 0xFFFF}"
+
+    return [
+        rule("icmp_errors_in", "@th,160,32", "@th,32,16", outer, inner),  # the quoted source
+        rule("icmp_errors_out", "@th,192,32", "@th,48,16", inner, outer),  # the quoted destination
+    ]
 
 
 def _propagating(network: Network, live: frozenset[str]) -> Iterable[str]:
@@ -272,14 +280,16 @@ _CHAINS = f"""\
   }}
   chain propagating_out {{
   }}
-  chain icmp_errors {{
+  chain icmp_errors_in {{
+  }}
+  chain icmp_errors_out {{
   }}
   chain before_tracking {{
     type filter hook prerouting priority raw; policy accept;
     iifname "lo" accept
     iifname "{INTERNET_DEVICE}" ip daddr @cidrs drop
     iifname "{INTERNET_DEVICE}" ip saddr @cidrs drop
-    iifname "{INTERNET_DEVICE}" icmp type destination-unreachable jump icmp_errors
+    iifname "{INTERNET_DEVICE}" icmp type destination-unreachable jump icmp_errors_in
     iifname "{INTERNET_DEVICE}" jump propagating_in
     iifname "{INTERNET_DEVICE}" ip daddr set ip daddr map @private_of
     iifname "{INTERNET_DEVICE}" ip daddr != @cidrs drop
@@ -294,6 +304,7 @@ _CHAINS = f"""\
   }}
   chain after_tracking {{
     type filter hook postrouting priority srcnat + 200; policy accept;
+    oifname "{INTERNET_DEVICE}" icmp type destination-unreachable icmp code port-unreachable jump icmp_errors_out
     oifname "{INTERNET_DEVICE}" jump propagating_out
     oifname "{INTERNET_DEVICE}" ip saddr set ip saddr map @public_of
   }}

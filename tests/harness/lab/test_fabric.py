@@ -410,6 +410,16 @@ def test_an_icmp_error_of_the_internet_reaches_its_socket(fabric: Fabric) -> Non
             host.recv(100)
 
 
+def test_an_icmp_error_of_an_instance_reaches_the_socket_in_the_internet(fabric: Fabric) -> None:
+    fabric.apply(with_group(SecurityGroup("sg-nat", (Ingress("udp", 4003, 4003, ("0.0.0.0/0",)),))))
+    with udp(fabric.internet_netns, SERVER, 4002) as server:
+        server.connect((ELASTIC, 4003))
+        server.settimeout(30)
+        server.send(b"nobody listens")
+        with pytest.raises(ConnectionRefusedError):
+            server.recv(100)
+
+
 # --- instance metadata ------------------------------------------------------------------------------------------------
 
 
