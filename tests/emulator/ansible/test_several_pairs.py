@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 import sys
+import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -139,6 +140,7 @@ def rights(site: Site) -> Rights:
         enis.append(site.ec2.describe_network_interfaces(Filters=wanted)["NetworkInterfaces"][0]["NetworkInterfaceId"])
         hosts.append(site.ec2.describe_instances(Filters=wanted)["Reservations"][0]["Instances"][0]["InstanceId"])
     attachment = site.ec2.attach_network_interface(NetworkInterfaceId=enis[1], InstanceId=hosts[1], DeviceIndex=1)
+    time.sleep(site.aws.settings.iam_delay)  # the playbook has only just written the policies
     client = site.client("ec2", site.aws.credentials(hosts[0]))
     return Rights(client, enis[0], hosts[0], enis[1], hosts[1], attachment["AttachmentId"])
 
