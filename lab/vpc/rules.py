@@ -222,6 +222,7 @@ def _icmp_error_rules(public: str, private: str) -> list[str]:
 
     nft does not update the checksum for this, so the difference goes into unused bytes of the ICMP header. Each
     direction has its own two, because an error from one instance to another's public address passes both.
+    Of the outbound errors, only "port unreachable" is translated: "fragmentation needed" has its MTU in those bytes.
     """
     outer = int(ipaddress.ip_address(public))
     inner = int(ipaddress.ip_address(private))
