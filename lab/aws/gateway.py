@@ -109,7 +109,9 @@ class Request:
     def service(self) -> str:
         if self.is_signal:
             return "cloudformation"
-        return self.signed.service if self.signed else "ec2"
+        if self.signed:
+            return self.signed.service
+        return "ec2" if self.action else "s3"  # the download of a public object names no action
 
     @property
     def is_dry_run(self) -> bool:

@@ -5,6 +5,8 @@
 from __future__ import annotations
 
 import json
+import urllib.request
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -142,3 +144,13 @@ def test_a_request_and_a_policy_can_require_the_buckets_owner(bucket: Bucket, mo
         bucket.operator.get_object(**OBJECT, ExpectedBucketOwner=own)
     with refused("AccessDenied"):
         bucket.role.get_object(**OBJECT)
+
+
+def test_a_public_object_arrives_unchanged(aws: Account, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    package = tmp_path / "agent.deb"
+    package.write_bytes(b"!<arch>\n<a><b/></a>\x00\xff")
+    monkeypatch.setattr(aws.aws.settings, "public_objects", {"/bucket/agent.deb": str(package)})
+    without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with without_proxy.open(f"{aws.ec2.meta.endpoint_url}/bucket/agent.deb", timeout=30) as response:
+        assert response.read() == package.read_bytes()
+        assert response.headers["Content-Length"] == str(package.stat().st_size)
