@@ -673,3 +673,42 @@ releases:
     - updates.yml
     - wire.yml
     release_date: '2027-01-03'
+  0.7.2:
+    changes:
+      bugfixes:
+      - A patch run no longer blames its updates for a standby's earlier fault.
+      - An IPv6 route or a blackhole to an internet gateway no longer makes a subnet
+        count as public, in the bypass, the drift check and the subnet checks.
+      - The instances page their listings in accounts that refuse them without a page
+        size, and the playbooks read all pages of IAM's listings.
+      - check_plan.py - accepts the removal of an ordinary server's Elastic IP in
+        a state with several VPCs.
+      - site - warns that a node that is not ready, and has no image, would not be
+        replaced.
+      - tools/bypass.sh - gives its gateway and address the cluster's tags, which
+        an organization may require.
+      known_issues:
+      - Since 0.7.1, a standby with an earlier path failure takes over from a running
+        instance only if no client can connect. In a partial outage, switch over manually.
+      - Since 0.7.1, if EC2 carries out a standby's ``DisassociateAddress`` minutes
+        late, the egress IP stays free and its clients have no NAT. The drift check
+        reports that, and repairs it if ``cluster_repair_drift`` includes ``elastic_ip``.
+      - Since 0.7.1, the maintenance window tests such a standby with the clients'
+        traffic if it has any update, which costs them some seconds if it is still
+        broken. Pacemaker's standby mode prevents that.
+      minor_changes:
+      - Terraform - the plan refuses route tables in a VPC that another account shares.
+        ``destroy`` removes what an earlier ``apply`` has left there.
+      - The active instance logs once that the standby's earlier path failure prevents
+        a failover.
+      - bypass - by default, uses a gateway whose subnet leads to a transit gateway
+        or VPN only if the cluster's subnet leads there too, or if it can get no other.
+        A warning names the next hop.
+      - nat_pair_removal - ``wait_timeout`` limits only the termination of the instances,
+        so a slow one leaves the later steps of ``teardown`` their retries.
+      release_summary: Released on 2027-01-04. The bypass avoids gateways that may
+        have no internet access, or warns about them, and the manual states the known
+        limits.
+    fragments:
+    - limits.yml
+    release_date: '2027-01-04'

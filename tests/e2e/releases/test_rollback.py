@@ -11,8 +11,8 @@ from tests.support.e2e import unattended
 from tests.support.e2e.names import lab_name
 from tests.support.terraform.cluster import Clients, cluster_on_lab
 
-RELEASE = "0a3eb19e"
-VERSION = "0.7.0"
+RELEASE = "231d6ad4"
+VERSION = "0.7.1"
 
 
 def assert_rolled_back(pair):
@@ -69,6 +69,7 @@ def test_an_upgrade_and_a_rollback_with_terraform_replace_nothing_and_lose_no_pa
                 assert (status["version"], status["troubles"]) == (__version__, [])
 
             cluster.use_module(RELEASE)
+            assert cluster.lab.aws.settings.idle_seconds, "the emulator must close idle connections, as AWS does"
             cluster.apply(settings=window)
 
             [record] = clients.stop().values()

@@ -71,6 +71,7 @@ def test_only_what_is_meant_is_changed(sites: tuple[Site, Site], release: str, h
         "62b59f99": [],
         "660631d7": [],
         "0a3eb19e": [],
+        "231d6ad4": [],
     }
     assert sorted(new.writes(mark)) == meant[release]
     mark = new.aws.calls.mark()

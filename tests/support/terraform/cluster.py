@@ -130,7 +130,8 @@ class Cluster(PairUnderTest):
     def use_module(self, commit=None):
         """Put a released version of the module in place, or by default this checkout's."""
         # The rollouts of 0.7.0 and earlier stall on a closed connection. An upgrade from them gets no such help.
-        self.lab.aws.settings.idle_seconds = None if commit else AwsSettings.idle_seconds
+        stalls = commit in released.RELEASES[: released.RELEASES.index("231d6ad4")]
+        self.lab.aws.settings.idle_seconds = None if stalls else AwsSettings.idle_seconds
         root = self.tofu.folder.parent
         for part in MODULE_DIRECTORIES:
             shutil.rmtree(root / part, ignore_errors=True)
