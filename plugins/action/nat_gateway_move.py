@@ -101,7 +101,11 @@ class ActionModule(RoleSettings, AwsAction):
         return {
             "steps": steps,
             "summary": summary,
-            "warnings": [*start.warnings, *_bypass_summary.unrecorded_warnings(found)],
+            "warnings": [
+                *start.warnings,
+                *_bypass_summary.uplink_warnings(start, self._task.check_mode),
+                *_bypass_summary.unrecorded_warnings(found),
+            ],
         }
 
     def _finish(self, found: Bypass) -> dict[str, Any]:

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import DEFAULT_ROUTE_CIDR, NARROW_ROUTES
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways, outage
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.bypass import Bypass
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import format_routes, format_tables
@@ -50,6 +51,26 @@ def of_bypass(start: Start, is_preview: bool) -> Iterator[str]:
     yield f"Then run {FINISH}. It deletes the gateways that the bypass has created, which AWS bills until then."
 
 
+def uplink_warnings(start: Start, is_preview: bool) -> Iterator[str]:
+    """Yield a warning for each gateway that is chosen or in use, and that may not reach the internet."""
+    found = start.found
+    used = _gateways(start.rerouting, found.clients.routes, is_preview)
+    doubts = {_name(each): found.doubt_about(each) for each in (*used.values(), *found.choice.gateways)}
+    way_out = _other_subnet(found, found.certain_subnet or "PUBLIC_SUBNET")
+    for name, doubt in doubts.items():
+        if doubt:
+            yield (
+                f"The route table of {name} {_describe_doubt(doubt)}. If the clients have no internet access, correct"
+                f" that table, or repeat the command with {way_out}"
+            )
+
+
+def _describe_doubt(doubt: str) -> str:
+    if doubt == NARROW_ROUTES:
+        return f"has no route for {DEFAULT_ROUTE_CIDR}, and sends only some networks to an internet gateway"
+    return f"sends {DEFAULT_ROUTE_CIDR} to {doubt}, and not to an internet gateway"
+
+
 def unrecorded_warnings(found: Bypass) -> list[str]:
     """Return a warning about the routes that a bypass without a record may have moved too."""
     clients = found.clients
@@ -89,13 +110,16 @@ def _gateways(rerouting: Rerouting, routes: Iterable[Route], is_preview: bool) -
     return found
 
 
+def _name(gateway: AwsObject) -> str:
+    return str(gateway["NatGatewayId"] or f"a new NAT gateway in {gateway['SubnetId']}")
+
+
 def _clients_and_gateways(used: Mapping[Route, AwsObject], is_preview: bool) -> Iterator[str]:
     routes_by_gateway: dict[str, list[Route]] = {}
     for route, gateway in used.items():
-        through = gateway["NatGatewayId"] or f"a new NAT gateway in {gateway['SubnetId']}"
         address = " and ".join(gateways.public_ips(gateway))
         with_address = f", with the public address {address}" if address else ""
-        routes_by_gateway.setdefault(through + with_address, []).append(route)
+        routes_by_gateway.setdefault(_name(gateway) + with_address, []).append(route)
     for gateway_text, routes in routes_by_gateway.items():
         yield f"The clients of {format_tables(routes)} {'would ' * is_preview}use {gateway_text}."
 

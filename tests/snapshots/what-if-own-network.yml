@@ -21,6 +21,8 @@ AWS is to replace hosts that have no public addresses:
   with: {replace_hosts: true}
 the gateway is not attached, and the public table lacks its route:
   differs: {igw-nat: {Attachments: []}, rtb-nat-public: {Routes.1: null}}
+the public table has only an IPv6 route to the gateway:
+  differs: {rtb-nat-public: {Routes.1: {DestinationIpv6CidrBlock: '::/0', GatewayId: igw-nat, State: active}}}
 there is a second gateway:
   differs: {igw-second: {like: igw-nat}, igw-nat: {Attachments: [{VpcId: vpc-other}]}}
 there is to be a further private subnet:

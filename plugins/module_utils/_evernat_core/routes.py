@@ -25,6 +25,7 @@ NAT64_PREFIX = "64:ff9b::/96"
 PROPAGATED_ORIGIN = "EnableVgwRoutePropagation"  # the Origin of routes propagated by a VPN gateway
 # ID prefixes of NAT devices. A subnet whose default route points to one is private.
 NAT_ID_PREFIXES = ("nat-", "eni-", "i-")
+NARROW_ROUTES = "narrow routes"  # the routes to the internet gateway cover only some networks
 TARGET_KEY_PATTERN = re.compile(r"(?!destination|.*owner).*(id|arn)")  # keys that name a route's target, in lowercase
 
 
@@ -80,10 +81,20 @@ def table_of(subnet_id: str, tables: Iterable[AwsObject]) -> AwsObject:
     return main
 
 
+def internet_destinations(routes: Iterable[AwsObject]) -> list[str]:
+    """Return the IPv4 CIDRs and the prefix lists that have a working route to an internet gateway."""
+    return [
+        destination(each)
+        for each in routes
+        if target(each).startswith("igw-") and field(each, "State") != "blackhole"
+        if not field(each, "DestinationIpv6CidrBlock")
+    ]
+
+
 def internet_route_problem(routes: Collection[AwsObject]) -> str:
     """Return why these routes keep a NAT instance off the internet, as the end of a sentence, or an empty string."""
     next_hop = default_route_target(routes)
-    if not next_hop and any(target(each).startswith("igw-") for each in routes):
+    if not next_hop and internet_destinations(routes):
         return ""  # several narrower routes may cover the internet together
     if next_hop and not isinstance(next_hop, DeletedTarget) and not next_hop.startswith(NAT_ID_PREFIXES):
         return ""
@@ -91,6 +102,18 @@ def internet_route_problem(routes: Collection[AwsObject]) -> str:
         return f"has no route for {DEFAULT_ROUTE_CIDR}"
     gone = " (a blackhole)" if isinstance(next_hop, DeletedTarget) else ""
     return f"sends {DEFAULT_ROUTE_CIDR} to {next_hop}{gone}, and not to an internet gateway"
+
+
+def internet_route_doubt(routes: Collection[AwsObject]) -> str:
+    """Return why a subnet that counts as public may not reach the internet, or an empty string.
+
+    That is NARROW_ROUTES, or a next hop such as a transit gateway or VPN. A firewall endpoint raises no doubt.
+    """
+    if next_hop := middlebox(routes):
+        return "" if next_hop.startswith("vpce-") else next_hop
+    destinations = internet_destinations(routes)
+    cidrs = [Cidr(each) for each in destinations if "/" in each]
+    return NARROW_ROUTES if destinations and uncovered(Cidr(DEFAULT_ROUTE_CIDR), cidrs) else ""
 
 
 def middlebox(routes: Iterable[AwsObject]) -> str:

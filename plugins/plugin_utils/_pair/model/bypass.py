@@ -155,7 +155,24 @@ class Bypass:
         targets = {route.target for route in self.clients.routes if self.clients.has_nat(route)}
         in_use = [each for each in usable if each["NatGatewayId"] in targets]
         if in_use:
-            return Choice([*in_use, *(each for each in usable if each in self.own_gateways)], [])
+            own = [each for each in self._trusted(usable) if each in self.own_gateways]
+            return Choice([*(self._trusted(in_use) or in_use), *own], [])
+        preferred = self._default_choice(self._trusted(usable))
+        return preferred if any(preferred) else self._default_choice(usable)
+
+    @property
+    def last_resort(self) -> list[AwsObject]:
+        """The gateways that may not reach the internet, for the case that no chosen one becomes available."""
+        if self.request.names_targets:
+            return []
+        trusted = self._trusted(self._usable_gateways)
+        return [
+            each
+            for each in self._usable_gateways
+            if each not in trusted and each["State"] == gateways.AVAILABLE and not self._skips_firewall(each)
+        ]
+
+    def _default_choice(self, usable: Sequence[AwsObject]) -> Choice:
         subnet_ids = self._default_subnets()
         if inspected := [each for each in subnet_ids if not self._skips_firewall({"SubnetId": each})]:
             subnet_ids = inspected
@@ -190,18 +207,24 @@ class Bypass:
         ]
 
     @cached_property
-    def _subnet_by_zone(self) -> dict[str, str]:
-        """A subnet in which a gateway would work, for each AZ that has one. The cluster's own are preferred."""
+    def _usable_subnets(self) -> list[str]:
+        """The subnets in which a gateway would work. The cluster's own come first, and other doubtful ones last."""
         own = [each["SubnetId"] for each in self.clients.interfaces]
         usable = [
-            each["SubnetId"]
+            each
             for each in self.subnets
             if each.get("CidrBlock") and self._is_public(each["SubnetId"])
             if not self.clients.without_return_route(each)
             if each["SubnetId"] in own or not self._firewall_of(each)  # a client's middlebox may lead back to the NAT
         ]
+        usable.sort(key=lambda each: (each["SubnetId"] not in own, bool(self.doubt_about(each))))
+        return [each["SubnetId"] for each in usable]
+
+    @cached_property
+    def _subnet_by_zone(self) -> dict[str, str]:
+        """The best subnet for a gateway, for each AZ that has one."""
         by_zone: dict[str, str] = {}
-        for subnet in sorted(usable, key=lambda each: each not in own):
+        for subnet in self._usable_subnets:
             by_zone.setdefault(self._zones[subnet], subnet)
         return by_zone
 
@@ -260,6 +283,27 @@ class Bypass:
     def _is_public(self, subnet_id: str) -> bool:
         return not routes.internet_route_problem(self._table_of(subnet_id).get("Routes", ()))
 
+    # --- routes that may not lead to the internet
+
+    def doubt_about(self, place: AwsObject) -> str:
+        """Return the `internet_route_doubt` of a gateway, an ENI or a subnet."""
+        return routes.internet_route_doubt(self._routes_of(place))
+
+    def _trusted(self, candidates: Sequence[AwsObject]) -> list[AwsObject]:
+        """Return the gateways that reach the internet directly, through a firewall, or as the cluster does."""
+        accepted = {"", *map(self.doubt_about, self.clients.interfaces)}
+        return [each for each in candidates if self.doubt_about(each) in accepted]
+
+    @property
+    def certain_subnet(self) -> str:
+        """A subnet whose routes leave no doubt, if possible one with a gateway, or an empty string."""
+        with_gateway = [each["SubnetId"] for each in self._usable_gateways if each.get("SubnetId")]
+        subnet_ids = (*with_gateway, *self._usable_subnets)
+        return next((each for each in subnet_ids if not self.doubt_about({"SubnetId": each})), "")
+
+    def _routes_of(self, place: AwsObject) -> list[AwsObject]:
+        return [*dependents.table_of_gateway(place, self.clients.tables).get("Routes", ())]
+
     # --- firewalls
 
     @cached_property
@@ -278,7 +322,7 @@ class Bypass:
 
     def _firewall_of(self, place: AwsObject) -> str:
         """Return the middlebox of a gateway, an ENI or a subnet."""
-        return routes.middlebox(dependents.table_of_gateway(place, self.clients.tables).get("Routes", ()))
+        return routes.middlebox(self._routes_of(place))
 
     # --- validation
 

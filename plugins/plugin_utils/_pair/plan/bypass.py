@@ -102,6 +102,7 @@ class Start:
                 f" {' and '.join(found.uninspected_targets)} goes around that, so no firewall inspects it. To avoid"
                 " this, repeat the command with a subnet behind the firewall in bypass_subnet_ids."
             )
+        self._last_resort = found.last_resort
         self.lacks_gateway = False  # whether the run has failed because no gateway became available
 
     def steps(self) -> Plan:
@@ -141,20 +142,27 @@ class Start:
         """Return an Elastic IP for each subnet, as far as the quota allows. The bypass's own addresses come first."""
         found = self.found
         addresses = self._free_addresses(subnet_ids)
+        refused = []  # because of the quota
         for subnet in subnet_ids:  # one at a time, so that the first gets the last free address
-            if subnet not in addresses:
-                tags = self._tags(subnet)
-                address = yield from elastic_ips.allocate(tags["Name"], tags, found.border_group(subnet), GATEWAY_TAG)
-                if "refused" not in address:
-                    addresses[subnet] = address
-        if subnet_ids and not (addresses or found.choice.gateways):
-            addresses = yield from self._recycle_address(subnet_ids[0])
+            if subnet in addresses:
+                continue
+            address = yield from self._allocate(subnet)
+            if "refused" not in address:
+                addresses[subnet] = address
+            elif address["code"] == elastic_ips.QUOTA_ERROR:
+                refused.append(subnet)
+            else:
+                self.warnings.append(
+                    f"No Elastic IP could be allocated for {subnet}: {address['refused'].rstrip('.')}."
+                )
+        if refused and not (addresses or found.choice.gateways):
+            addresses = yield from self._recycle_address(refused[0])
         self.billed += [f"the Elastic IP {each.get('PublicIp')}" for each in addresses.values()]
 
-        refused = [each for each in subnet_ids if each not in addresses]
+        refused = [each for each in refused if each not in addresses]
         total = elastic_ips.count_against_quota(found.clients.addresses) + len(subnet_ids)
         raise_quota = f"request a higher quota with `{elastic_ips.quota_request(found.cluster.region, total)}`"
-        if refused and not (addresses or found.choice.gateways):
+        if refused and not (addresses or found.choice.gateways or self._last_resort):
             raise Refused(
                 f"The account has reached its Elastic IP quota in {found.cluster.region}, and a NAT gateway needs one."
                 ' Release an address, move the egress IP to a gateway ("To NAT gateways" in docs/migration.md), or'
@@ -163,6 +171,11 @@ class Start:
         if refused:
             self.warnings.append(f"The Elastic IP quota allows no gateway in {' and '.join(refused)}: {raise_quota}.")
         return addresses
+
+    def _allocate(self, subnet_id: str) -> Plan:
+        tags = self._tags(subnet_id)
+        tolerated = ANY_ERROR if self._last_resort else elastic_ips.QUOTA_ERROR
+        return elastic_ips.allocate(tags["Name"], tags, self.found.border_group(subnet_id), GATEWAY_TAG, tolerated)
 
     def _free_addresses(self, subnet_ids: Sequence[str]) -> dict[str, AwsObject]:
         """Assign the bypass's free addresses to the subnets, each first to the one that it was allocated for."""
@@ -190,6 +203,7 @@ class Start:
                     self.rerouting.outage.begin(gateways.routes_to(gateway, found.clients.tables))
                     yield from nat_gateways.delete(gateway)
                     self.billed.remove(gateways.describe(gateway))
+                    self._last_resort = [each for each in self._last_resort if each != gateway]
                     return {subnet_id: address}
         return {}
 
@@ -234,6 +248,7 @@ class Start:
             candidates = updated
 
         self.warnings += [f"{nat_gateways.describe_failure(each)}." for each in candidates if each not in available]
+        available = available or self._last_resort
         if not available:
             self.lacks_gateway = True
             raise Refused(f"No route was changed. {' '.join(self.warnings)}")

@@ -57,11 +57,14 @@ def unknown(entries: Sequence[str], addresses: Iterable[AwsObject]) -> list[str]
     return [each for each in entries if each not in known]
 
 
-def allocate(name: str, tags: Mapping[str, str], border_group: str, owner_tag: str = PAIR_TAG) -> Plan:
+def allocate(
+    name: str, tags: Mapping[str, str], border_group: str, owner_tag: str = PAIR_TAG, tolerated: str = QUOTA_ERROR
+) -> Plan:
     """Allocate an Elastic IP and return it. If the account's quota is used up, return {"refused": message}.
 
     border_group: the network border group, which is needed only in a Local Zone.
     owner_tag: the key in `tags` that identifies the address, together with its name.
+    tolerated: the pattern of the errors that are returned like that of the quota.
     """
     filters = {f"tag:{owner_tag}": escape_filter(tags[owner_tag]), "tag:Name": escape_filter(name)}
     parameters = {"Domain": "vpc", "TagSpecifications": tag_specifications({**tags, "Name": name}, "elastic-ip")}
@@ -70,7 +73,7 @@ def allocate(name: str, tags: Mapping[str, str], border_group: str, owner_tag: s
         "ec2",
         "allocate_address",
         {**parameters, **({"NetworkBorderGroup": border_group} if border_group else {})},
-        tolerates=[QUOTA_ERROR],
+        tolerates=[tolerated],
         unless=query("describe_addresses", filters, until=lambda response: bool(_unassociated(response))),
     )
     return _unassociated(response) or response

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, query
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import PAIR_TAG, tag_specifications
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import internet_destinations
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import join_words
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import set_default_route
@@ -112,7 +113,7 @@ def _table(
     found: AwsObject = next(iter(tagged(pair.vpc["tables"], named)), {})
     text = f"{'change' if found else 'create'} the {kind} route table"
     table = found.get("RouteTableId") or (yield from _create(text, "route-table", {"VpcId": vpc_id}, named))
-    if gateway and not any(each.get("GatewayId", "").startswith("igw-") for each in found.get("Routes", [])):
+    if gateway and not internet_destinations(found.get("Routes", [])):
         yield from set_default_route(text, table, GatewayId=gateway)
     used = {each.get("SubnetId") for each in found.get("Associations", [])}
     for subnet in (each for each in subnets if each not in used):

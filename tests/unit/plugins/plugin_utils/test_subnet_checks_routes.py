@@ -40,6 +40,10 @@ PRIVATE = table("rtb-private", "subnet-private", nat_gateway_id="nat-1")
         ({"gateway_id": "igw-1", "state": "blackhole"}, "sends 0.0.0.0/0 to igw-1"),
         ({}, "subnet-own is not a public subnet: its route table rtb-own has no route for 0.0.0.0/0"),
         ({"gateway_id": "igw-1", "destination_cidr_block": "128.0.0.0/1"}, ""),
+        (
+            {"gateway_id": "igw-1", "destination_cidr_block": None, "destination_ipv6_cidr_block": "::/0"},
+            "no route for",
+        ),
     ],
 )
 def test_the_pair_needs_a_public_subnet(own: dict[str, Any], said: str) -> None:

@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 from ansible.module_utils.common.dict_transformations import camel_dict_to_snake_dict
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import drift
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import routes as core_routes
 
 LOCAL = {"DestinationCidrBlock": "10.0.0.0/16", "GatewayId": "local", "State": "active", "Origin": "CreateRouteTable"}
@@ -60,13 +61,21 @@ def test_further_routes_to_an_interface_are_found() -> None:
     assert found == [("10.0.3.0/24", "eni-1"), ("::/0", "eni-1"), ("pl-1", "eni-1")]
 
 
+IPV6_DEFAULT = {"DestinationIpv6CidrBlock": "::/0", "GatewayId": "igw-1"}
+
+
 @pytest.mark.parametrize(
     ("routes", "said"),
     [
         ([default({"GatewayId": "igw-1"})], ""),
         ([default({"TransitGatewayId": "tgw-1"})], ""),
         ([{"DestinationCidrBlock": "0.0.0.0/1", "GatewayId": "igw-1"}], ""),
+        ([{"DestinationPrefixListId": "pl-1", "GatewayId": "igw-1"}], ""),
+        ([IPV6_DEFAULT, default({"GatewayId": "igw-1"})], ""),
         ([LOCAL], "has no route for 0.0.0.0/0"),
+        ([IPV6_DEFAULT], "has no route for 0.0.0.0/0"),
+        ([{"destination_ipv6_cidr_block": "2001:db8::/32", "gateway_id": "igw-1"}], "has no route for 0.0.0.0/0"),
+        ([{"DestinationCidrBlock": "0.0.0.0/1", "GatewayId": "igw-1", "State": "blackhole"}], "has no route for"),
         ([default({"InstanceId": "i-1"})], "sends 0.0.0.0/0 to i-1, and not to an internet gateway"),
         ([default({"NatGatewayId": "nat-1"})], "sends 0.0.0.0/0 to nat-1, and not to an internet gateway"),
         (
@@ -78,6 +87,12 @@ def test_further_routes_to_an_interface_are_found() -> None:
 def test_routes_that_keep_a_nat_off_the_internet(routes: list[dict[str, Any]], said: str) -> None:
     told = core_routes.internet_route_problem(routes)
     assert (told.startswith(said), bool(told)) == (True, bool(said))
+
+
+def test_the_drift_check_reports_a_subnet_that_has_only_its_ipv6_route_left() -> None:
+    table = {"RouteTableId": "rtb-1", "Associations": [{"SubnetId": "subnet-1"}], "Routes": [LOCAL, IPV6_DEFAULT]}
+    [finding] = drift.egress_route_findings("subnet-1", [table], is_of_site=False)
+    assert (finding.cuts_off, "has no route for 0.0.0.0/0" in finding.text) == (True, True)
 
 
 def to(cidr: str, target: str, **more: str) -> dict[str, Any]:
