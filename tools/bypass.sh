@@ -18,6 +18,10 @@ CLUSTER=nat SUBNET=subnet-0123456789abcdef0 # a public subnet in a working AZ
       DestinationCidrBlock || DestinationIpv6CidrBlock || DestinationPrefixListId, NatGatewayId || NetworkInterfaceId, State]]" |
       awk 'NF == 1 {table = $1} NF > 1 {print table, $1, $2, $3}' | sort -k 2,2
   }
+  user_tags() { # the tags of the ENIs, which an organization may require, as JSON objects that each end with a comma
+    enis 'TagSet[].[to_string([Key]), to_string(@)]' |
+      awk -F '\t' '/^\["(Name"|aws:|evernat:)/ {next} NF == 2 {tags[$1] = $2} END {for (key in tags) print tags[key] ","}'
+  }
 
   # Check the cluster and the subnet.
   ACCOUNT=$(aws sts get-caller-identity --query Account --output text)
@@ -39,10 +43,11 @@ CLUSTER=nat SUBNET=subnet-0123456789abcdef0 # a public subnet in a working AZ
   # Find or create the gateway.
   GATEWAY=$(ec2 describe-nat-gateways --filter "$OWN" "Name=subnet-id,Values=$SUBNET" Name=state,Values=pending,available --query 'NatGateways[:1].NatGatewayId')
   if [ -z "$GATEWAY" ]; then
-    TAGS="Tags=[{Key=evernat:gateway-for,Value=$CLUSTER in $VPC}]"
+    TAGS=$(user_tags)
+    TAGS+="{\"Key\": \"evernat:gateway-for\", \"Value\": \"$CLUSTER in $VPC\"}, {\"Key\": \"Name\", \"Value\": \"$CLUSTER bypass in $SUBNET\"}"
     EIP=$(ec2 describe-addresses --filters "$OWN" --query 'Addresses[?!AssociationId] | [:1].AllocationId')
-    [ -n "$EIP" ] || EIP=$(ec2 allocate-address --domain vpc --tag-specifications "ResourceType=elastic-ip,$TAGS" --query AllocationId)
-    GATEWAY=$(ec2 create-nat-gateway --subnet-id "$SUBNET" --allocation-id "$EIP" --tag-specifications "ResourceType=natgateway,$TAGS" --query NatGateway.NatGatewayId)
+    [ -n "$EIP" ] || EIP=$(ec2 allocate-address --domain vpc --tag-specifications "{\"ResourceType\": \"elastic-ip\", \"Tags\": [$TAGS]}" --query AllocationId)
+    GATEWAY=$(ec2 create-nat-gateway --subnet-id "$SUBNET" --allocation-id "$EIP" --tag-specifications "{\"ResourceType\": \"natgateway\", \"Tags\": [$TAGS]}" --query NatGateway.NatGatewayId)
     TARGETS="$TARGETS $GATEWAY"
   fi
 

@@ -33,7 +33,7 @@ class Account:
     def __init__(self, aws: Aws, home: Path) -> None:
         self.aws, self.home = aws, home
         endpoint, region = "http://{}:{}".format(*aws.listen("127.0.0.1", 0)), aws.settings.region
-        self.ec2, iam, sts = (access.client(each, endpoint, region) for each in ("ec2", "iam", "sts"))
+        self.ec2, self.iam, sts = (access.client(each, endpoint, region) for each in ("ec2", "iam", "sts"))
         self.vpc = make_account(self.ec2, aws.settings.zone, KEY, [f"{region}b"])
         self.public = [zone.public_subnet_id for zone in self.vpc.zones]
         self.tables = [zone.private_route_table_id for zone in self.vpc.zones]
@@ -43,8 +43,8 @@ class Account:
             self.ec2.associate_address(AllocationId=address, NetworkInterfaceId=eni)
             self.ec2.create_route(RouteTableId=table, NetworkInterfaceId=eni, **DEFAULT)
 
-        role = iam.create_role(RoleName="user", AssumeRolePolicyDocument=json.dumps({"Statement": []}))["Role"]
-        iam.put_role_policy(RoleName="user", PolicyName="bypass", PolicyDocument=POLICY.read_text())
+        role = self.iam.create_role(RoleName="user", AssumeRolePolicyDocument=json.dumps({"Statement": []}))["Role"]
+        self.iam.put_role_policy(RoleName="user", PolicyName="bypass", PolicyDocument=POLICY.read_text())
         keys = sts.assume_role(RoleArn=role["Arn"], RoleSessionName="user")["Credentials"]
         self.variables = {
             "PATH": f"{install_aws_cli().parent}:/usr/bin:/bin",
@@ -131,6 +131,44 @@ def test_a_wrong_name_changes_nothing_and_the_right_one_moves_the_clients(accoun
     result = account.bypass(subnet)
     account.assert_bypassed(result, subnet, routes)
     assert f"Account 123456789012, Region eu-west-1, VPC {account.vpc.vpc_id}\n" in result.output
+
+
+def test_the_gateway_and_its_address_get_the_tags_that_an_organization_requires(account: Account) -> None:
+    ec2, routes, subnet, kept = account.ec2, [*account.routes()], account.public[0], account.addresses()
+    shared = {
+        "CostCenter": "7",
+        "Empty": "",
+        "Names": "a,b=c {d} [e] 'f' \"g\" \\n",
+        "shell": "$(touch ran) `touch ran` $HOME !! !x * %s; # None",
+        "two\twords 'ü'": " file://x\n\t猫 🐈 ",
+        "owner:evernat:aws:": "true",
+    }
+    for eni, own in zip(account.enis, ("first", "second")):
+        tags = {**shared, "Name": own, "evernat:owner": "terraform-1", own: "only here", "differs": own}
+        ec2.create_tags(Resources=[eni], Tags=[{"Key": key, "Value": value} for key, value in tags.items()])
+    ec2.create_tags(Resources=[account.add_eni(subnet, "nat-2")], Tags=[{"Key": "foreign", "Value": "x"}])
+    lacks_tag = {"Null": {"aws:RequestTag/CostCenter": "true"}}
+    denials = [
+        {"Effect": "Deny", "Action": action, "Resource": f"arn:aws:ec2:*:*:{kind}/*", "Condition": lacks_tag}
+        for action, kind in (("ec2:AllocateAddress", "elastic-ip"), ("ec2:CreateNatGateway", "natgateway"))
+    ]
+    policy = {"Version": "2012-10-17", "Statement": denials}
+    account.iam.put_role_policy(RoleName="user", PolicyName="tags", PolicyDocument=json.dumps(policy))
+
+    account.assert_bypassed(account.bypass(subnet), subnet, routes)
+    [gateway] = ec2.describe_nat_gateways()["NatGateways"]
+    [address] = ec2.describe_addresses(AllocationIds=[*account.addresses() - kept])["Addresses"]
+    own = {"evernat:gateway-for": f"nat in {account.vpc.vpc_id}", "Name": f"nat bypass in {subnet}"}
+    for resource in (gateway, address):
+        tags = {each["Key"]: each["Value"] for each in resource["Tags"]}
+        assert tags.pop("differs") in ("first", "second")
+        assert tags == {**shared, **own, "first": "only here", "second": "only here"}
+    assert not account.home.joinpath("ran").exists()
+
+    for table, eni in zip(account.tables, account.enis):
+        ec2.replace_route(RouteTableId=table, NetworkInterfaceId=eni, **DEFAULT)
+    assert account.finish().status == 0
+    assert (ec2.describe_nat_gateways()["NatGateways"][0]["State"], account.addresses()) == ("deleted", kept)
 
 
 @pytest.mark.slow
