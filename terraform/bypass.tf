@@ -21,8 +21,8 @@ locals {
   }
 }
 
-# The main route table is only a placeholder: the lookup of a deleted table would block `destroy`.
+# The main route table is only a placeholder: the lookup of a deleted table would block `destroy`. A shared VPC hides it.
 data "aws_route_table" "bypassed" {
   for_each       = local.client_routes
-  route_table_id = local.is_bypassed ? each.value.route_table_id : data.aws_vpc.this.main_route_table_id
+  route_table_id = local.is_bypassed ? each.value.route_table_id : coalesce(data.aws_vpc.this.main_route_table_id, each.value.route_table_id)
 }

@@ -43,6 +43,11 @@ resource "terraform_data" "inputs" {
       condition     = length(distinct(local.route_table_ids)) == length(local.route_table_ids)
       error_message = "The route tables ${jsonencode(local.route_table_ids)} include one twice. A route table has one default route, so name it in one zone only."
     }
+    # A participant of a shared VPC cannot see its main route table. Comparing account IDs would need an STS call.
+    precondition {
+      condition     = length(local.client_routes) == 0 || length(compact([data.aws_vpc.this.main_route_table_id])) > 0
+      error_message = "This account cannot see the main route table of ${data.aws_vpc.this.id}, as in a shared VPC. Only the VPC's owner, account ${data.aws_vpc.this.owner_id}, can set its routes. Deploy the module there, or name no route tables: see \"Requirements\" in the module's README."
+    }
     precondition {
       condition     = length(distinct(values(local.external_ip_ids))) == length(local.external_ip_ids)
       error_message = "The Elastic IPs ${jsonencode(values(local.external_ip_ids))} include one twice. Each zone needs its own."
