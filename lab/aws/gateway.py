@@ -292,6 +292,8 @@ class Gateway:
         if request.service == "ec2":
             is_large = self._world.settings.large_account and not request.is_observers
             validation.check(request.action, request.parameters, is_large)
+            if self._world.settings.needs_page_size and not request.is_observers:
+                validation.require_page_size(request.action, request.parameters)
             guards.check(request.action)
         elif request.service == "iam":
             validation.check_iam(request.action, request.parameters)

@@ -8,15 +8,18 @@ import ipaddress
 from functools import partial
 from typing import Any
 
+from moto.core.responses import ActionResult
 from moto.ec2.models.route_tables import Route, RouteBackend
 from moto.ec2.responses.route_tables import RouteTables
 
 from lab.aws.errors import refusal
+from lab.aws.interfaces import page
 from lab.aws.nat_gateways import WORKING
 from lab.aws.patching import replace
 from lab.aws.snapshot import route_cidr
 from lab.aws.world import world
 
+MAX_PAGE_SIZE = 100
 NAT64_PREFIX = ipaddress.IPv6Network("64:ff9b::/96")
 CIDRS = ("destination_cidr_block", "destination_ipv6_cidr_block")
 # The arguments that moto passes by position after the IPv4 destination. CreateRoute passes the first two.
@@ -156,6 +159,17 @@ def associate(backend: Any, route_table_id: str, gateway_id: str | None = None, 
     return _associate(backend, route_table_id, gateway_id, subnet_id)
 
 
+def respond_describe(self: Any) -> ActionResult:
+    size = self._get_param("MaxResults")
+    if size is not None and int(size) > MAX_PAGE_SIZE:
+        raise refusal("InvalidParameterValue", f"Value ( {size} ) for parameter maxResults is invalid.")
+    found = self.ec2_backend.describe_route_tables(
+        self._get_param("RouteTableIds", []), self._filters_from_querystring()
+    )
+    found, next_token = page(found, size, self._get_param("NextToken"))
+    return ActionResult({"RouteTables": found, "NextToken": next_token})
+
+
 def respond_with_dry_run(original: Any) -> Any:
     """moto's route calls carry out a dry run."""
 
@@ -179,6 +193,8 @@ def apply() -> None:
     Route.instance_owner_id = property(instance_owner_id)  # type: ignore[attr-defined]
     # A subnet has one route table: ReplaceRouteTableAssociation changes it.
     _associate = replace(RouteBackend, "associate_route_table", associate)
+    # A listing with MaxResults has pages.
+    replace(RouteTables, "describe_route_tables", respond_describe)
     for name in (
         "associate_route_table", "create_route_table", "delete_route", "delete_route_table",
         "disassociate_route_table", "replace_route_table_association",

@@ -104,6 +104,7 @@ class AwsSettings:
     clock_skew: float = 0.0  # AWS's clock minus this machine's: Date headers, attach times, the age of a request
     credentials_expired: bool = False  # the roles' keys are over, and IMDS has no newer ones
     large_account: bool = True  # DescribeNetworkInterfaces is refused without pages and without one of some filters
+    needs_page_size: bool = False  # route tables and security groups are listed only with MaxResults or by ID
     vpc_owner: str | None = None  # the other account that shares its VPCs with this one; None: they are this one's
     loopback_is_secure: bool = True  # aws:SecureTransport is true for plain HTTP from 127.0.0.0/8
     stale_metadata: bool = False  # IMDS goes on to show the interfaces that have left an instance

@@ -171,6 +171,13 @@ def _check_pages(action: str, parameters: Mapping[str, str]) -> None:
         )
 
 
+def require_page_size(action: str, parameters: Mapping[str, str]) -> None:
+    """Refuse a listing as some large accounts do. No source says that a filter by ID helps, so here it does not."""
+    ids = {"DescribeRouteTables": "RouteTableId.", "DescribeSecurityGroups": "GroupId."}.get(action)
+    if ids and not any(name == "MaxResults" or name.startswith(ids) for name in parameters):
+        raise refusal("OperationNotPermitted", "Unpaginated and unqualified requests are not permitted.")
+
+
 def _check_filters(action: str, parameters: Mapping[str, str], large_account: bool) -> None:
     names = [value for key, value in parameters.items() if re.fullmatch(r"Filter\.\d+\.Name", key)]
     for name in names:

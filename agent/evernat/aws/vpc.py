@@ -12,7 +12,7 @@ from _evernat_core import routes as core_routes
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from _evernat_core.drift import Finding
 from evernat.aws.boto_format import from_xml
-from evernat.aws.filters import filtered_call
+from evernat.aws.filters import all_pages, filtered_call
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -52,9 +52,7 @@ class Reader:
         if action in PAGE_SIZES:
             call["MaxResults"] = PAGE_SIZES[action]
         try:
-            pages = [self._client.ask(call, self._left())]
-            while token := pages[-1].findtext("{*}nextToken"):
-                pages.append(self._client.ask({**call, "NextToken": token}, self._left()))
+            pages = all_pages(lambda each: self._client.ask(each, self._left()), call)
         except ApiError as error:
             if error.code != UNAUTHORIZED_CODE:
                 raise

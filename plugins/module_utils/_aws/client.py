@@ -139,10 +139,8 @@ class Api:
                 self._client(min(timeout, SLOW_CALL_TIMEOUTS.get(operation, CALL_TIMEOUT_SECONDS))), operation
             )
             response = call(**parameters)
-            while response.get("NextToken") and "MaxRecords" not in parameters:
-                more = call(**parameters, NextToken=response["NextToken"])
-                merged = {key: [*response[key], *value] for key, value in more.items() if isinstance(value, list)}
-                response = {"NextToken": None, **more, **merged}
+            while "MaxRecords" not in parameters and (token := _next_page(response)):
+                response = _merged(response, call(**parameters, **token))
             return response
         except (
             botocore.exceptions.ClientError,
@@ -308,6 +306,19 @@ def describe_parameters(operation: str, filters: Mapping[str, Any]) -> dict[str,
     pages = {} if operation in UNPAGED_OPERATIONS else {"MaxResults": SMALLER_PAGE_SIZES.get(operation, MAX_PAGE_SIZE)}
     key = "Filter" if operation == "describe_nat_gateways" else "Filters"
     return {key: ansible_dict_to_boto3_filter_list(dict(filters)), **pages}
+
+
+def _next_page(response: Mapping[str, Any]) -> dict[str, str]:
+    """Return the parameter that requests the next page, or nothing after the last. IAM calls its token Marker."""
+    if response.get("IsTruncated") and response.get("Marker"):
+        return {"Marker": response["Marker"]}
+    return {"NextToken": response["NextToken"]} if response.get("NextToken") else {}
+
+
+def _merged(earlier: Mapping[str, Any], page: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a page with the items of the earlier ones. An empty page may lack its list."""
+    lists = {key: [*value, *page.get(key, ())] for key, value in earlier.items() if isinstance(value, list)}
+    return {**page, **lists}
 
 
 def client_factory(module: AnsibleAWSModule, service: str = "ec2") -> Callable[[float], Any]:

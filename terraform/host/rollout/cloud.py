@@ -18,7 +18,7 @@ from _evernat_core.api import ApiError, MonotonicClock, backoff, retry_api_call
 from evernat.aws import session
 from evernat.aws.boto_format import from_xml
 from evernat.aws.ec2 import Ec2
-from evernat.aws.filters import filtered_call
+from evernat.aws.filters import all_pages, filtered_call
 from evernat.aws.http_client import HttpClient
 from evernat.aws.imds import Metadata
 from evernat.resources.eip import association, routes
@@ -180,14 +180,8 @@ class Cloud:
 
     @calling("EC2")
     def _describe(self, action: str, result: str, filters: Mapping[str, Sequence[str]]) -> list[Json]:
-        request, found = filtered_call(action, filters), []
-        while True:
-            response = self._ec2.ask(request, API_TIMEOUT_SECONDS)
-            found += [from_xml(item) for item in response.iterfind(f"./{{*}}{result}/{{*}}item")]
-            token = response.findtext("./{*}nextToken")
-            if not token:
-                return found
-            request["NextToken"] = token
+        pages = all_pages(lambda each: self._ec2.ask(each, API_TIMEOUT_SECONDS), filtered_call(action, filters))
+        return [from_xml(item) for page in pages for item in page.iterfind(f"./{{*}}{result}/{{*}}item")]
 
 
 def _address_calls(move: Move) -> list[Mapping[str, str]]:

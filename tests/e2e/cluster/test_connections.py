@@ -18,6 +18,20 @@ from tests.support.e2e.topologies import BOTH
 pytestmark = BOTH
 
 
+def test_an_account_that_refuses_unpaged_listings_passes_verify_and_fails_over(
+    pair: PairUnderTest, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(pair.lab.aws.settings, "needs_page_size", True)
+    before, mark = pair.holder, pair.lab.aws.calls.mark()
+    pair.playbook("verify")
+    with pair.moves() as moves, pair.traffic() as traffic:
+        wait_until_replicated(pair, traffic)
+        flowing = wait_until_recovered(traffic, pair.lab.power_cut(before))
+        record = traffic.stop()
+    assert (moves, record.survived(since=flowing)) == ([pair.lab.peer(before)], ALL), record.died()
+    assert "OperationNotPermitted" in {call.outcome for call in pair.lab.aws.calls.since(mark)}
+
+
 def test_a_power_cut_costs_no_connection(pair: PairUnderTest) -> None:
     before = pair.holder
     with pair.moves() as moves, pair.traffic() as traffic:

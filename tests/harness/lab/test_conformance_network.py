@@ -434,6 +434,34 @@ def test_pages_of_interfaces(aws: Account) -> None:
         aws.client("ec2", parameter_validation=False).describe_network_interfaces(MaxResults=1)
 
 
+def test_pages_of_route_tables(aws: Account) -> None:
+    """DescribeRouteTables MaxResults (5 to 100) and NextToken. Source: reference."""
+    for _ in range(6):
+        aws.ec2.create_route_table(VpcId=aws.vpc)
+    listed = aws.ec2.describe_route_tables()["RouteTables"]
+    pages = list(aws.ec2.get_paginator("describe_route_tables").paginate(PaginationConfig={"PageSize": 5}))
+    assert (len(pages[0]["RouteTables"]), [each for page in pages for each in page["RouteTables"]]) == (5, listed)
+    with refused("InvalidParameterValue"):
+        aws.ec2.describe_route_tables(MaxResults=101)
+
+
+def test_an_account_that_needs_a_page_size(aws: Account, monkeypatch: pytest.MonkeyPatch) -> None:
+    """needs_page_size: OperationNotPermitted, even with a filter.
+
+    Sources: hashicorp/terraform-provider-aws#31344 (route tables) and #38841 (security groups).
+    """
+    monkeypatch.setattr(aws.aws.settings, "needs_page_size", True)
+    in_vpc = [{"Name": "vpc-id", "Values": [aws.vpc]}]
+    for describe, kind, key in (
+        (aws.ec2.describe_route_tables, "RouteTables", "RouteTableId"),
+        (aws.ec2.describe_security_groups, "SecurityGroups", "GroupId"),
+    ):
+        with refused("OperationNotPermitted"):
+            describe(Filters=in_vpc)
+        first = describe(Filters=in_vpc, MaxResults=5)[kind][0]
+        assert describe(**{f"{key}s": [first[key]]})[kind] == [first]
+
+
 def test_interfaces_of_a_large_account(aws: Account) -> None:
     """large_account: DescribeNetworkInterfaces with neither pages, ids nor a filter of a list: OperationNotPermitted.
 

@@ -321,8 +321,8 @@
 
 - mutant: EC2 pagination stops after the second page
   file: plugins/module_utils/_aws/client.py
-  old: while response.get("NextToken")
-  new: if response.get("NextToken")
+  old: while "MaxRecords" not in parameters
+  new: if "MaxRecords" not in parameters
   test: tests/unit/plugins/module_utils/_aws/test_client.py::test_reads_are_filtered_and_follow_pages
 
 - mutant: the egress filter's verdict is not replicated, so a failover resets accepted connections

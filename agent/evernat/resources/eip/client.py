@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Callable, TypeVar
 
 from _evernat_core.api import ApiError, MonotonicClock, backoff, retry_api_call
 from evernat.aws import responses
-from evernat.aws.filters import filtered_call
+from evernat.aws.filters import all_pages, filtered_call
 from evernat.aws.hedging import Unhedged
 from evernat.resources.eip import claim_tags, routes
 from evernat.resources.eip.association import Association, associate
@@ -185,8 +185,9 @@ class Client:
         """Return the default and NAT64 routes of all client route tables, and store them as the last known state."""
         if not tables:
             return {}
-        response = self.ask(filtered_call("DescribeRouteTables", {"route-table-id": tables}), timeout)
-        targets = routes.parse(response, tables)
+        end = time.monotonic() + timeout
+        call = filtered_call("DescribeRouteTables", {"route-table-id": tables})
+        targets = routes.parse(all_pages(lambda each: self.ask(each, end - time.monotonic()), call), tables)
         pending = cutover.pending()  # these are about to change
         self._last_known.set_targets({route: each for route, each in targets.items() if route.table not in pending})
         return targets

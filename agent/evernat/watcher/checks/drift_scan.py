@@ -17,7 +17,7 @@ from _evernat_core.drift import Expected, Finding, Observed
 from _evernat_core.routes import default_route_target
 from evernat.aws import own_interface
 from evernat.aws.boto_format import from_xml
-from evernat.aws.filters import filtered_call
+from evernat.aws.filters import all_pages, filtered_call
 from evernat.aws.vpc import Reader, reject_malformed
 from evernat.kernel.data_path import DataPath
 from evernat.state import cutover, managed
@@ -226,8 +226,9 @@ class DriftScanner:
         """Read the ENIs that have this node's and the peer's address. EC2 requires the VPC filter in large accounts."""
         self._vpc_id = self._vpc_id or _text(self._describe(client, end), "vpcId")
         wanted = {"vpc-id": [self._vpc_id], "addresses.private-ip-address": [self.expected.private_ip, self._peer_ip]}
-        root = client.ask(filtered_call("DescribeNetworkInterfaces", wanted), end - self._now())
-        return [*root.findall("./{*}networkInterfaceSet/{*}item")]
+        call = filtered_call("DescribeNetworkInterfaces", wanted)
+        pages = all_pages(lambda each: client.ask(each, end - self._now()), call)
+        return [item for page in pages for item in page.findall("./{*}networkInterfaceSet/{*}item")]
 
     def _describe(self, client: Ec2, end: float) -> Any:
         from _evernat_core.api import ApiError

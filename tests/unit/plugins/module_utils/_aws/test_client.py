@@ -235,6 +235,20 @@ def test_pages_are_put_together() -> None:
     assert make(boto)[0].request("describe_subnets")["Subnets"] == ["a", "b", "c", "d"]
 
 
+@pytest.mark.parametrize("last", [{"PolicyNames": []}, {}, {"Marker": "unused"}], ids=str)
+def test_the_pages_of_iam_are_followed_even_if_they_are_empty(last) -> None:
+    boto = mock.Mock()
+    boto.list_role_policies.side_effect = [
+        {"PolicyNames": [], "IsTruncated": True, "Marker": "1"},
+        {"PolicyNames": ["a"], "IsTruncated": True, "Marker": "2"},
+        {"PolicyNames": ["b"], "IsTruncated": True, "Marker": "3"},
+        {"IsTruncated": False, **last},
+    ]
+    assert make(boto)[0].request("list_role_policies", RoleName="nat")["PolicyNames"] == ["a", "b"]
+    calls = [each.kwargs for each in boto.list_role_policies.call_args_list]
+    assert calls == [{"RoleName": "nat"}, *({"RoleName": "nat", "Marker": each} for each in "123")]
+
+
 def test_credentials_that_have_expired_locally_are_an_ordinary_error() -> None:
     past = {"access_key": "key", "secret_key": "secret", "token": "token", "expiry_time": "2020-01-01T00:00:00Z"}
     credentials = botocore.credentials.RefreshableCredentials.create_from_metadata(past, lambda: past, "env")
