@@ -14,7 +14,7 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
-from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import AwsAction
+from ansible_collections.evernat.aws.plugins.plugin_utils._aws_action import OVERALL_TIMEOUT_SECONDS, AwsAction
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import run
 
 ARGUMENT_SPEC = {
@@ -34,7 +34,7 @@ class ActionModule(RoleSettings, AwsAction):
             options["place"] = place
         report = functools.partial(self.report, options["name"])
         try:
-            removal = self.request("", lambda apis: run(options, apis, check_mode, report), options["wait_timeout"])
+            removal = self.request("", lambda apis: run(options, apis, check_mode, report), OVERALL_TIMEOUT_SECONDS)
             return {**result, **removal}
         except Refused as refused:
             return {**result, "failed": True, "msg": str(refused)}

@@ -51,7 +51,9 @@ options:
     type: bool
     default: false
   wait_timeout:
-    description: The timeout for the whole task in seconds, including all calls and retries.
+    description:
+      - Seconds that the instances may take to terminate.
+      - The other steps have their own timeouts, so the whole task can take longer.
     type: float
     default: 600.0
 seealso:

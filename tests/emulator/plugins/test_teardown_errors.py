@@ -1,18 +1,20 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Fail each AWS call of `teardown` in turn. It must never report success while a resource is left."""
+"""Fail and delay the AWS calls of `teardown`. It must never report success while a resource is left."""
 
 from __future__ import annotations
 
+import math
+
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import instances_in
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
 
 from lab.aws import Aws, AwsSettings, Fault
+from lab.hosts.wait import wait_until
 from tests.support.snapshots.calls import Account
 from tests.support.snapshots.pairs import site
 from tests.support.snapshots.single_az import NETWORK
-
-pytestmark = pytest.mark.slow
 
 # The error that is easiest to mistake for success: some resource is not found, but not the one in the request.
 ENI_NOT_FOUND, SUBNET_NOT_FOUND = "InvalidNetworkInterfaceID.NotFound", "InvalidSubnetID.NotFound"
@@ -63,6 +65,7 @@ def teardown(account):
     return result, [call for call in account.aws.calls.since(mark) if not call.dry_run]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("count", [1, None], ids=["once", "lastingly"])
 def test_teardown_succeeds_only_if_nothing_is_left(account, count):
     deploy(account)
@@ -89,3 +92,32 @@ def test_teardown_succeeds_only_if_nothing_is_left(account, count):
             assert billed == {each for each in billed if each in result["msg"]}, action
     assert not teardown(account)[0].get("failed")
     assert resources(account) == before
+
+
+def test_a_slow_termination_leaves_the_later_steps_their_retries(account, monkeypatch):
+    before, answer = deploy(account), account._answer
+    account.aws.settings.terminating_delay = math.inf
+    began = MonotonicClock().now()
+
+    def terminate_just_in_time(api, operation, timeout, parameters):
+        if MonotonicClock().now() - began >= 56 and account.aws.settings.terminating_delay:
+            account.aws.settings.terminating_delay = 0
+            wait_until("the instances are terminated", are_terminated, 60.0, lambda: "they are not")
+            for action in ("DescribeAddresses", "DeleteSecurityGroup", "ReleaseAddress"):
+                account.aws.faults.add(Fault("throttle", action, count=6))
+        return answer(api, operation, timeout, parameters)
+
+    def are_terminated():
+        return {each["State"]["Name"] for each in instances_in(account.ec2.describe_instances())} == {"terminated"}
+
+    monkeypatch.setattr(account, "_answer", terminate_just_in_time)
+    result = account.run("nat_pair_removal", name="nat", wait_timeout=60)
+    assert not result.get("failed"), result["msg"]
+    assert (resources(account), MonotonicClock().now() - began > 60) == (before, True)
+
+
+def test_the_reads_before_the_first_change_have_a_deadline(account, monkeypatch):
+    deploy(account)
+    monkeypatch.setattr(account, "_pause", lambda seconds: account._clock.sleep(100.0))
+    account.aws.faults.add(Fault("throttle", "DescribeKeyPairs", count=10))
+    assert "nothing was changed" in teardown(account)[0]["msg"]

@@ -58,6 +58,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardo
 )
 
 TRIAL_TAG = "evernat:trial"  # marks the resources that the trial role creates
+READ_TIMEOUT_SECONDS = 300.0  # for all reads before the first change, and again after the termination
 RETRY_HINT = "Fix this and run teardown again. It removes the remaining resources, Elastic IPs last."
 UNREADABLE_MESSAGE = "{} could not be inspected, and nothing was changed: {}"
 BYPASS_NOTE = "The NAT gateway {} of a bypass stays. Once no route uses it, the playbook finish_bypass deletes it."
@@ -87,17 +88,19 @@ def run(
     """Remove the cluster and return the result of nat_pair_removal, or raise Failure. `report` shows the progress.
 
     options: those of the module, and under "place" the provision role's variables that say where the cluster is.
+    apis: clients without a deadline. The reads, the termination and each step get their own.
     """
     name = options["name"]
-    cluster = None if options["only_trial"] else _identify({**options.get("place", {}), "name": name}, apis)
+    readers = _readers(apis)
+    cluster = None if options["only_trial"] else _identify({**options.get("place", {}), "name": name}, readers)
     try:
-        found = discover(options, apis)
+        found = discover(options, readers)
         refusal = terraform.removal_refusal(name, found.terraform)
         if refusal:
             raise Failure(refusal)
         steps = [*terminate_hosts(found), *remove_rest(found, found)]
-        problems = [*blockers(found), *_missing_permissions(apis["ec2"], steps)]
-        bypass_gateways = _bypass_gateways(apis["ec2"], cluster) if cluster else []
+        problems = [*blockers(found), *_missing_permissions(readers["ec2"], steps)]
+        bypass_gateways = _bypass_gateways(readers["ec2"], cluster) if cluster else []
     except (ApiError, Refused) as error:
         raise Failure(UNREADABLE_MESSAGE.format(name, error)) from error
     if problems:
@@ -191,6 +194,10 @@ def _untagged_addresses(found: TeardownScope) -> set[str]:
 
 
 # --- discovery
+
+
+def _readers(apis: Mapping[str, Any]) -> dict[str, Any]:
+    return {service: api.with_deadline(READ_TIMEOUT_SECONDS) for service, api in apis.items()}
 
 
 def _identify(wanted: Mapping[str, Any], apis: Mapping[str, Any]) -> Identity:
@@ -339,7 +346,7 @@ def _remove(
         if any(each["State"]["Name"] != "terminated" for each in hosts):
             report("waiting until the instances are terminated")
             execute(_wait_until_gone([each["InstanceId"] for each in hosts], options["wait_timeout"]), apis)
-            rest = remove_rest(discover(options, apis), found)
+            rest = remove_rest(discover(options, _readers(apis)), found)
         execute(_consume(rest), apis, report_numbered)
     except (ApiError, Refused) as error:
         left = "; ".join(dict.fromkeys(step.text for step in (*first, *rest)))
