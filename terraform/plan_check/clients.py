@@ -29,17 +29,22 @@ def place_of(plan: Plan, nat: Nat) -> Place:
     regions = {_region_of(each) for each in related} - {""}
     regions = regions or {_region_of(each) for each in plan.existing()} - {""}
     vpc_id = next((each["vpc_id"] for each in related if each.get("vpc_id")), "")
-    vpc_ids = {each.get("vpc_id") for each in plan.existing(*LOCATED_TYPES)} - {None, ""}
+    vpc_ids = _vpcs_of_state(plan)
     if not vpc_id and len(vpc_ids) == 1:
-        vpc_id = str(vpc_ids.pop())
+        vpc_id = vpc_ids.pop()
     return Place(min(regions) if len(regions) == 1 else "", vpc_id)
 
 
 def tables_of_vpc(plan: Plan, nat: Nat, tables: Sequence[Json]) -> list[Json]:
-    """Return the tables of a NAT's VPC, or none if `tables` does not include that VPC."""
+    """Return the tables of a NAT's VPC, or none if `tables` does not include that VPC.
+
+    If nothing shows the NAT's VPC, it may be any of the state's, and `tables` must include them all.
+    """
     related = {*_related_ids(plan, nat)}
     vpc_ids = {each.get("VpcId", "") for each in tables if related & _ids_in(each)}
     vpc_ids |= {place_of(plan, nat).vpc_id} - {""}
+    if not vpc_ids and _vpcs_of_state(plan) <= {each.get("VpcId") for each in tables}:
+        vpc_ids = _vpcs_of_state(plan)
     return [each for each in tables if each.get("VpcId", "") in vpc_ids]
 
 
@@ -144,6 +149,10 @@ def _without(clients: Iterable[str], ignored: Collection[str]) -> list[str]:
 def _normalized(cidrs: Iterable[str]) -> list[str]:
     """Return CIDRs as the module understands its inputs. The plan has failed if one is invalid."""
     return [str(ipaddress.IPv4Network(each.strip(), strict=False)) for each in cidrs]
+
+
+def _vpcs_of_state(plan: Plan) -> set[str]:
+    return {each["vpc_id"] for each in plan.existing(*LOCATED_TYPES) if each.get("vpc_id")}
 
 
 def _related_ids(plan: Plan, nat: Nat) -> list[str]:

@@ -158,7 +158,16 @@ def _disconnected_interfaces(plan: Plan) -> Iterator[Retirement]:
             interface_ids = [eni.before["id"] for eni in _forwarding_enis(plan) if eni.module == change.module]
         for each in interface_ids:
             if each and not cluster_with(plan, each) and each not in gateway_interface_ids(plan):
-                yield Retirement(_nat_with(plan, each), f"would lose {change.address}")
+                yield Retirement(_server_with(plan, each), f"would lose {change.address}")
+
+
+def _server_with(plan: Plan, interface_id: str) -> Nat:
+    """Return a possible NAT instance. A primary ENI is rarely in the state, so its instance supplies the subnet."""
+    nat = _nat_with(plan, interface_id)
+    for instance in plan.existing("aws_instance", "aws_spot_instance_request"):
+        if instance.get("primary_network_interface_id") == interface_id and instance.get("subnet_id"):
+            return nat._replace(subnet_ids=(instance["subnet_id"],))
+    return nat
 
 
 def _forwarding_enis(plan: Plan) -> list[Change]:

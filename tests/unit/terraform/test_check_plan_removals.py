@@ -55,3 +55,39 @@ def test_a_nat_instance_stays_until_no_table_outside_the_state_uses_it(tmp_path,
     assert "of rtb-b would still lead to it" in workspace.refusal(plan, "--release 192.0.2.1")
     workspace.set_tables(public, table("rtb-b", "subnet-b", {DEFAULT: "eni-new"}))
     assert workspace.refusal(plan, "--release 192.0.2.1") == ""
+
+
+TWO_VPCS = [kept("aws_subnet.a", id="subnet-1", vpc_id="vpc-1"), kept("aws_subnet.b", id="subnet-2", vpc_id="vpc-2")]
+SERVER = {"subnet_id": "subnet-1", "primary_network_interface_id": "eni-7"}
+ADDRESS = deleted("aws_eip.bastion", id="eipalloc-7", public_ip="192.0.2.7", network_interface="eni-7")
+
+
+@pytest.mark.parametrize(
+    "plan",
+    [
+        [ADDRESS, kept("aws_instance.bastion", id="i-7", **SERVER)],
+        [ADDRESS, deleted("aws_instance.bastion", id="i-7", **SERVER)],
+        [ADDRESS, kept("aws_spot_instance_request.bastion", id="sir-7", **SERVER)],
+        [deleted("aws_eip_association.a", network_interface_id="eni-7"), kept("aws_instance.a", id="i-7", **SERVER)],
+    ],
+    ids=["kept", "deleted", "spot", "association"],
+)
+def test_a_servers_address_may_go_in_a_state_with_two_vpcs_unless_it_is_a_nat(tmp_path, plan):
+    workspace, plan = Workspace(tmp_path), [*plan, *TWO_VPCS]
+    public = table("rtb-public", "subnet-1", {DEFAULT: "igw-1"})
+    workspace.set_tables(public)
+    assert workspace.refusal(plan, "--release 192.0.2.7") == ""
+    assert workspace.lines("reads")[-1].endswith("Name=vpc-id,Values=vpc-1")
+    workspace.set_tables(public, table("rtb-b", "subnet-b", {DEFAULT: "eni-7"}))
+    assert "of rtb-b would still lead to it" in workspace.refusal(plan, "--release 192.0.2.7")
+
+
+def test_the_address_of_a_server_outside_the_state_may_go_once_both_vpcs_are_read(tmp_path):
+    workspace, plan = Workspace(tmp_path), [ADDRESS, *TWO_VPCS]
+    first, second = table("rtb-1", "subnet-1", {}), table("rtb-2", "subnet-2", {}, "vpc-2")
+    workspace.set_tables(first, second)
+    assert workspace.refusal(plan, "--release 192.0.2.7") == ""
+    workspace.set_tables(first, table("rtb-2", "subnet-2", {DEFAULT: "eni-7"}, "vpc-2"))
+    assert "of rtb-2 would still lead to it" in workspace.refusal(plan, "--release 192.0.2.7")
+    workspace.set_tables(first)
+    assert "Use the credentials of the plan's account" in workspace.refusal(plan, "--release 192.0.2.7")
