@@ -369,7 +369,8 @@ def _path_troubles(host: Host, pair: Cluster) -> Iterator[Trouble]:
     if host.attributes.get(PATH_FAILED) == "1" and pair.holder not in ("", name):
         message = f"traffic through {pair.service.what} failed on {name}, and has not passed there since"
         suspended = "failback is suspended, and " if name == pair.home else ""
-        yield Trouble("path-failed", name, message, harm=f"{suspended}it takes over only if {pair.holder} fails")
+        harm = f"{suspended}it takes over only if {pair.holder} goes down or no client can connect"
+        yield Trouble("path-failed", name, message, harm=harm)
 
 
 def _may_replicate(pair: Cluster | None) -> bool:

@@ -147,6 +147,40 @@ def test_a_fault_of_the_active_node_causes_a_failover(pair: PairUnderTest) -> No
 
 
 @BOTH
+def test_in_a_partial_outage_the_standbys_old_failure_is_logged_and_needs_a_switchover(pair: PairUnderTest) -> None:
+    old, new = pair.holder, pair.standby
+    partial = table("forward", 0, "accept", f"ct state new ip daddr != {SERVER_ADDRESSES[0]} drop")
+
+    def warnings() -> int:
+        return pair.lab.hosts[new].journal(f"--since=@{began:.0f}").count("the standby has an earlier path failure")
+
+    def is_logged_while_most_connections_fail() -> bool:
+        for _attempt in range(100):
+            with netns.enter(pair.lab.fabric.namespace("client"), socket.socket) as client:
+                client.settimeout(0.01)
+                client.connect_ex((SERVER_ADDRESSES[1], CLOSED_PORT))
+        return warnings() > 0
+
+    def attributes() -> str:
+        return pair.run(old, "crm_mon", "-1A")
+
+    with pair.traffic() as traffic:
+        with WAYS["a table that forwards nothing"][0](pair):
+            wait_for("it has failed over", lambda: bool(named(pair, new, "path-failed")), 2 * SECONDS, attributes)
+        began = time.time()
+        traffic.wait_until_flowing(time.monotonic() + SECONDS, since=time.monotonic(), probes=5)
+        time.sleep(8 * INTERVAL)  # for the watcher's baseline of replies
+        with partial(pair):
+            wait_for("the reason is logged", is_logged_while_most_connections_fail, 4 * SECONDS, attributes)
+            assert pair.holder == new
+            pair.run(new, "evernat", "move", "--from", pair.name(new), timeout=2 * SECONDS)  # as the manual advises
+            assert (pair.holder, warnings()) == (old, 1)
+            assert "reaches the internet" in pair.run(old, "evernat", "trace")
+    pair.run(new, "evernat", "move", "--from", pair.name(old), timeout=2 * SECONDS)
+    wait_for("traffic clears the records", lambda: "path-failed" not in attributes(), SECONDS, attributes)
+
+
+@BOTH
 def test_without_any_client_verify_and_site_find_it(pair: PairUnderTest) -> None:
     """Before the clients' routes lead to the pair, nobody asks."""
     client = "A client" if pair.topology == ENI else "A client of nat-a"

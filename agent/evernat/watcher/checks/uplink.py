@@ -43,6 +43,10 @@ STATE_REASONS = {
     FAILING: "this node's path is failing: the standby checks whether its own is better",
 }
 NO_TARGET_REASON = "none of the path targets responds"
+STAYS_WARNING = (
+    "this node's path fails, but it stays active: the standby has an earlier path failure (path-failed), so it takes"
+    " over only if no client can connect. If the standby works, switch over with evernat move"
+)
 
 # Warnings for an uplink that has never worked, keyed by whether this node is active.
 NEVER_REACHED_WARNINGS = {
@@ -141,6 +145,7 @@ class Round:
     answered: a target responded. None without targets.
     has_failed: this node has a record of a path failure.
     releases: the active node still fails, and the standby is better.
+    stays: the active node keeps the service, because the standby has such a record.
     is_asked: the standby's peer reports a failure.
     objection: why the standby should not take over, or "" if it should. None if this round did not check that.
     trouble: an internal error, which counts as a failed round.
@@ -149,7 +154,7 @@ class Round:
     def __init__(self, answered: bool | None, has_failed: bool, trouble: str = "") -> None:
         self.answered = answered
         self.has_failed = has_failed
-        self.releases = self.is_asked = False
+        self.releases = self.stays = self.is_asked = False
         self.objection: str | None = None
         self.trouble = trouble
 
@@ -258,6 +263,7 @@ class UplinkCheck:
         self._recheck = Recheck()
         self._retry_wait = RetryWait(now())
         self._has_published = False
+        self._has_logged_stay = False  # during the current failure
         self._last_warning = ""
 
     @property
@@ -279,6 +285,7 @@ class UplinkCheck:
             self._retry_wait.record_stop(now)
         if here != self._here:
             self._here, self._last, self._objection, self._recheck = here, None, None, Recheck()
+            self._has_logged_stay = False
         if diagnosis != self._diagnosis:  # record it before an operator can react to it
             self._diagnosis, self._due, self._recheck = diagnosis, now, Recheck()
         result = self._background.take(here)
@@ -314,7 +321,7 @@ class UplinkCheck:
         # During a cutover, a switchover or a partition, the Elastic IP may be elsewhere. That is not this node's fault.
         if cutover.pending() or not self._node.has_standby():
             return
-        result.releases = self._should_release(lacks_targets)
+        self._decide_release(result, lacks_targets)
         if not result.has_failed and (diagnosis or result.releases or self._health.value == LOST):
             path_failure.record(self._node.service_id, diagnosis or NO_TARGET_REASON)
             result.has_failed = True
@@ -326,17 +333,18 @@ class UplinkCheck:
         found = self._node.trace()
         return bool(result.answered) if found is None else not found
 
-    def _should_release(self, lacks_targets: bool) -> bool:
+    def _decide_release(self, result: Round, lacks_targets: bool) -> None:
         node, now = self._node, self._now()
         is_confirmed = lacks_targets and self._health.may_give_up(now)
         is_suspected = self._is_diagnosed and self._health.may_give_up(now, is_diagnosed=True)
         has_asked = self.attribute.settled in (LOST, FAILING)
         if not ((is_confirmed or is_suspected) and has_asked and node.peer_state() == GOOD) or node.is_maintained():
-            return False
+            return
         if not self._is_outage and node.has_peer_failed():
-            return False
+            result.stays = True
+            return
         # The diagnosis may be from a shared outage that has just ended.
-        return is_confirmed or (bool(node.trace()) and node.peer_state() == GOOD and node.has_standby())
+        result.releases = is_confirmed or (bool(node.trace()) and node.peer_state() == GOOD and node.has_standby())
 
     @property
     def _is_diagnosed(self) -> bool:
@@ -373,10 +381,18 @@ class UplinkCheck:
             self.attribute.set(Verdict(UNKNOWN, "this node neither requests nor offers a failover"))
         objection = self._objection and f"the peer's path fails, but this node does not take over: {self._objection}"
         self._warn_once(result.trouble or objection or (NEVER_REACHED_WARNINGS[here] if self._health.is_mute else ""))
+        self._log_stay_once(result)
         if result.releases and self._health.may_give_up(now, self._is_diagnosed):
             self._health.give_up(now)
             # tests/faults/faults.yml matches this message in the journal.
             self._log("warning", action="path", reason="only the peer reaches the internet: this node releases the ENI")
+
+    def _log_stay_once(self, result: Round) -> None:
+        if result.stays and not self._has_logged_stay:
+            self._has_logged_stay = True
+            self._log("warning", action="path", reason=STAYS_WARNING)
+        elif not (result.has_failed or self._health.is_failing):
+            self._has_logged_stay = False
 
     def _active_state(self) -> int | None:
         is_failing = self._is_diagnosed or self._health.is_failing

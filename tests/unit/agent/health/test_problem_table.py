@@ -66,6 +66,7 @@ def test_a_standby_that_has_failed_to_forward_is_not_ready_but_accepts_a_switcho
     seen.cluster.hosts["nat-b"].attributes[PATH_FAILED] = "1"
     found = troubles.find(seen)
     assert [*alarms.values_of(seen, found, troubles.is_ready(seen, "nat-b")).values()] == [0, 0]
+    assert found[0].text.endswith("it takes over only if nat-a goes down or no client can connect")
     standby = status.hosts_as_data([seen])[1]
     assert (standby["ready"], standby["takes_over"]) == (False, True)
     assert status.role(seen, "nat-b").startswith("NOT ready")

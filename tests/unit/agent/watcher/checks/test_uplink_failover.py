@@ -40,11 +40,13 @@ class Node:
     def __init__(self, cluster: Cluster, name: str) -> None:
         self.cluster, self.service_id = cluster, name
         self.forwards = self.has_internet = self.can_trace = True
+        self.some_clients_work = False  # even if it does not forward
         self.asked = self.answered = self.checks = 0
         self.boot()
 
     def boot(self) -> None:
-        cluster, log = self.cluster, Mock()
+        cluster = self.cluster
+        self.log = log = Mock()
         ask = (lambda here: self.forwards if here else self.has_internet) if cluster.has_targets else None
         state = uplink.UplinkState(600)
         self.path = uplink.UplinkCheck(state, ask, self, Attribute(), log, cluster.now, cluster.fails_over)
@@ -105,6 +107,7 @@ class Cluster:
             if self.has_clients and self.time % 2 == 0:
                 self.active.asked += 1
                 self.active.answered += self.active.forwards and self.servers_respond
+                self.active.answered += self.active.some_clients_work and self.time % 8 == 0
             for node in (self.a, self.b):
                 here = node is self.active
                 releases = node.path.tick(here, node.forwarding.diagnosis, False, node.forwarding.is_outage)
@@ -289,3 +292,33 @@ def test_a_node_that_has_recovered_is_soon_tried_again_after_its_next_failure(st
     moves = cluster.run(1500)
     cluster.a.forwards = False
     assert cluster.run(180) >= moves + 2
+
+
+def stay_warnings(node: Node) -> int:
+    return sum("the standby has an earlier path failure" in str(call) for call in node.log.call_args_list)
+
+
+@pytest.mark.parametrize(("has_targets", "has_clients"), [(False, True), (True, True), (True, False)])
+def test_the_active_node_logs_once_for_each_failure_that_the_standbys_record_keeps_it(
+    start: Start, has_targets: bool, has_clients: bool
+) -> None:
+    cluster = start(has_targets)
+    cluster.a.forwards = False
+    assert cluster.run(100) == 1
+    cluster.a.forwards = cluster.b.some_clients_work = True
+    cluster.has_clients = has_clients
+    for failures in (1, 2):
+        cluster.run(1200)
+        assert stay_warnings(cluster.b) == failures - 1
+        cluster.b.forwards = False
+        assert (cluster.run(2000), stay_warnings(cluster.b)) == (1, failures)
+        cluster.b.forwards = True
+    assert stay_warnings(cluster.a) == 0
+
+
+def test_the_record_is_not_named_if_it_does_not_keep_the_node(start: Start) -> None:
+    cluster = start()
+    cluster.a.forwards = False
+    cluster.run(600)
+    cluster.a.forwards, cluster.b.forwards = True, False
+    assert (cluster.run(600), stay_warnings(cluster.a), stay_warnings(cluster.b)) == (2, 0, 0)
