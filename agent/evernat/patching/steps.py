@@ -26,7 +26,7 @@ REJOIN_SECONDS = 180.0  # a restarted Pacemaker can be out of the cluster for a 
 SHUTDOWN_SECONDS = 300.0  # until a reboot must have ended this process
 PROOF_SECONDS, TRACE_INTERVAL = 60.0, 10.0  # how long a patched node must carry traffic, and how often that is tested
 ATTEMPTS, RETRY_SECONDS = 3, 2.0  # of a test, or of the switchover away from a node that has failed it
-NOT_FORWARDED = "did not forward traffic after its updates"
+NOT_FORWARDED = "did not forward traffic"  # begins each record of a path failure that a patch run has written
 
 
 class StepError(Exception):
@@ -115,28 +115,30 @@ def verify(boot: str) -> None:
 def prove(name: str, is_home: bool) -> None:
     """Take the traffic, and test it for a while. After a failure, hand the traffic back to another node."""
     service_ids = [seen.settings.service_id for seen in snapshot.take(is_root=True) if seen.settings]
+    has_failed_before = any(map(path_failure.read, service_ids))
+    when = ", and had a path failure before this run" if has_failed_before else " after its updates"
     try:
-        _move("did not take over after its updates", name, *(["--service", name] if is_home else []))
+        _move(f"did not take over{when}", name, *(["--service", name] if is_home else []))
     except StepError:
         if reason := next(filter(None, map(path_failure.read, service_ids)), ""):  # the agent has rolled back
-            _record_failure(service_ids, reason)
+            _record_failure(service_ids, when, reason)
         raise
     if problem := _watch_forwarding():
         has_handed_back = _hand_back(name)
-        _record_failure(service_ids, problem)
+        _record_failure(service_ids, when, problem)
         outcome = (
             "" if has_handed_back else ". It may still be active, because the switchover to another node has failed"
         )
-        raise StepError(f"{NOT_FORWARDED}: {problem}{outcome}")
+        raise StepError(f"{NOT_FORWARDED}{when}: {problem}{outcome}")
     for service_id in service_ids:
         if path_failure.read(service_id).startswith(NOT_FORWARDED):
             path_failure.clear(service_id)
 
 
-def _record_failure(service_ids: list[str], reason: str) -> None:
+def _record_failure(service_ids: list[str], when: str, reason: str) -> None:
     """Mark this node as not ready for any egress IP: an update does not break only the one that was tested."""
     if not reason.startswith(NOT_FORWARDED):
-        reason = f"{NOT_FORWARDED}: {reason}"
+        reason = f"{NOT_FORWARDED}{when}: {reason}"
     for service_id in service_ids:
         path_failure.record(service_id, reason)
 

@@ -147,6 +147,7 @@ def _take_turns(own: Progress, nodes: Mapping[str, Progress], view: View) -> Dec
     own = _give_turn(own, first, view)
     if first != view.name or not is_agreed:
         return Decision(own)
+    own = own._replace(was_unready=bool(view.unready))
     if own.has_updates:
         return Decision(own._replace(stage=INSTALLING), INSTALL)
     if view.has_path_failure and view.is_scheduled:  # the same test would cost the same downtime each week
@@ -160,7 +161,8 @@ def _continue_own_turn(own: Progress, view: View) -> Decision:
     if view.unready:
         if view.now - own.rejoining_since < view.boot_timeout:
             return Decision(own)
-        return Decision(runs.end(own, FAILED, f"{view.name} could not take over after its updates: {view.unready}"))
+        when = ", and was not ready before this run either" if own.was_unready else " after its updates"
+        return Decision(runs.end(own, FAILED, f"{view.name} could not take over{when}: {view.unready}"))
     if any(name not in view.shown for name in view.nodes) and view.now - own.rejoining_since < view.boot_timeout:
         return Decision(own)
     has_successor = any(each.run == own.run and each.stage == PENDING for each in view.shown.values())

@@ -71,6 +71,7 @@ class Progress(NamedTuple):
     # The last runs with these results. Up to version 0.6.0, only `last_result` was stored.
     last_success: int = 0
     last_failure: int = 0
+    was_unready: bool = False  # when this node's last turn began, so that the result does not blame the updates
 
     @property
     def succeeded_at(self) -> int:

@@ -30,9 +30,9 @@ def pair():
         yield pair
 
 
-def run_window(pair):
+def run_window(pair, minutes=120):
     began = time.time()
-    unattended.open_next_window(pair)
+    unattended.open_next_window(pair, minutes=minutes)
     run = unattended.wait_for_run(pair, pair.holder, after=began - 1)
     unattended.wait_until_no_run_is_open(pair)
     return run
@@ -78,6 +78,31 @@ def test_site_names_a_standby_that_a_manual_update_has_broken_and_keeps_its_imag
     assert "nat-b is NOT ready" in output
     assert "is healthy" not in output
     assert images(pair, "nat-b") == earlier != set()
+
+
+def test_standby_mode_keeps_a_window_from_trying_the_broken_standby(pair):
+    unattended.offer(pair, "nftables", "beside", "true")
+    pair.run(pair.holder, "crm_standby", "--node", "nat-b", "--update", "on")  # as the manual advises
+    with Clients(pair.lab) as clients:
+        clients.add("client")
+        run = run_window(pair, minutes=3)
+        [record] = clients.stop().values()
+    assert (run["result"], record.died(), record.outages) == ("incomplete", [], ()), run
+    assert not any(unattended.has_update(pair, each, "beside", "nftables") for each in pair.lab.pair())
+    pair.run(pair.holder, "crm_standby", "--node", "nat-b", "--delete")
+
+
+def test_otherwise_a_window_tries_it_and_does_not_blame_an_unrelated_update(pair):
+    with Clients(pair.lab) as clients:
+        clients.add("client")
+        run = run_window(pair)
+        clients.wait_flowing()
+        [record] = clients.stop().values()
+    downtime = sum(outage.end - outage.start for outage in record.outages)
+    print(f"{downtime:.1f} s of downtime: {run['reason']}")
+    assert (run["result"], record.died(), downtime <= unattended.ROLLBACK_SECONDS) == ("failed", [], True), run
+    assert ("before this run" in run["reason"], "after its updates" in run["reason"]) == (True, False), run
+    assert not unattended.has_update(pair, pair.holder, "beside", "nftables")
 
 
 def test_the_next_window_installs_the_fixed_package(pair):

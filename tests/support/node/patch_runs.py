@@ -30,9 +30,9 @@ class Node:
     up_at: float = 0
     sleeps_until: float = 0
     has_updates: bool = True
-    fault: str = ""  # what the update breaks: "boot", "kernel" or "forwarding"
+    fault: str = ""  # what the update breaks: "boot", "kernel", "readiness" or "forwarding"
     has_path_failure: bool = False
-    unready: str = ""  # a problem that any update fixes
+    unready: str = ""  # a problem that any update without a fault fixes
 
 
 class Cluster:
@@ -119,7 +119,7 @@ class Cluster:
     def install(self):
         assert all(each.up_at <= self.now for each in self.nodes.values()), "two nodes would be down"
         self.node.has_updates = False
-        self.node.unready = ""
+        self.node.unready = "conntrackd does not run" if self.node.fault == "readiness" else ""
         self.events.append(f"patch {self.node.name}")
         return ""
 

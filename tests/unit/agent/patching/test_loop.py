@@ -125,6 +125,33 @@ def test_an_update_that_does_not_repair_the_standby_spares_the_active_node(build
     assert (cluster.run(), cluster.events) == ({FAILED}, ["patch b"])
 
 
+@pytest.mark.parametrize("unready", ["", "conntrackd does not run"])
+def test_the_updates_are_blamed_only_if_the_standby_was_ready(build, unready):
+    cluster = build()
+    vars(cluster.nodes["b"]).update(unready=unready, fault="readiness")
+    assert (cluster.run(), cluster.events) == ({FAILED}, ["patch b"])
+    reason = cluster.nodes["a"].progress.last_reason
+    assert ("after its updates" in reason, "before this run" in reason) == (not unready, bool(unready))
+
+    cluster.nodes["b"].fault, cluster.nodes["b"].has_updates = "", True
+    assert cluster.next_window() == {SUCCEEDED}
+    cluster.nodes["b"].fault, cluster.nodes["b"].has_updates = "readiness", True
+    assert cluster.next_window() == {FAILED}
+    assert "after its updates" in cluster.nodes["a"].progress.last_reason
+
+
+def test_a_run_continues_with_the_progress_that_version_0_7_1_has_stored(build):
+    cluster = build()
+    for _round in range(200):
+        if not cluster.events:
+            cluster.run(5)
+    assert cluster.events == ["patch b"]
+    for node in cluster.nodes.values():
+        stored = {key: value for key, value in node.progress._asdict().items() if key != "was_unready"}
+        node.progress = parse(json.dumps(stored))
+    assert (cluster.run(), cluster.patched()) == ({SUCCEEDED}, ["b", "a"])
+
+
 @BROKEN
 def test_a_broken_standby_without_an_update_is_an_obstacle(build, problem):
     cluster = build()
