@@ -62,8 +62,8 @@ class Obstacle(Enum):
     )
     NOT_READY = (
         "{name} gets no new image while it is not ready, because a replacement would inherit its fault. It keeps any"
-        " earlier image, which lacks later changes. Fix the problem that evernat status shows, and run the playbook"
-        " site."
+        " earlier image, which lacks later changes. Without one, it would not be replaced. Fix the problem that"
+        " evernat status shows, and run the playbook site."
     )
     NO_INTERFACE = f"{NOT_REPLACED}its primary ENI is not retained for the replacement{RUN_SITE}"
     NO_ELASTIC_IP = (

@@ -250,6 +250,7 @@ def test_a_node_keeps_its_earlier_image_until_it_is_ready(account: Account) -> N
         result = account.run("nat_replacement", is_check, disks, **options)
         [warning] = result["warnings"]
         assert warning.startswith("nat-b gets no new image while it is not ready")
+        assert "Without one, it would not be replaced." in warning
         assert (result["changed"], image()) == (False, earlier)
     assert replacement(account, "fixed")["warnings"] == []
     assert image() != earlier
