@@ -255,7 +255,7 @@ variable "iam_path" {
 }
 
 variable "tags" {
-  description = "Tags for all resources. The provider's `default_tags` are added, also on instances and volumes."
+  description = "Tags for all resources. The provider's `default_tags` are added, also on instances and volumes, except for those that `ignore_tags` covers. Instances and volumes get their tags only at launch, so a change reaches only replacements."
   type        = map(string)
   default     = {}
   nullable    = false

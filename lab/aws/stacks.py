@@ -19,7 +19,7 @@ from lab.aws.world import world
 
 STACK = "AWS::CloudFormation::Stack"
 STEP = 0.1  # seconds between two steps of an operation
-URL_LIFETIME = 86399  # seconds
+URL_LIFETIME = 43199  # seconds
 
 
 def signal_host(region: str) -> str:

@@ -85,7 +85,7 @@ def repeated_association(probe: Probe) -> str:
 
 @question("The refusal names the current association", "named")
 def refusal(probe: Probe) -> str:
-    """The API reference does not specify the message."""
+    """One recording shows it, but the API reference does not specify the message."""
     address = Address(probe)
     address.associate(0)
     current = address.associate(1, force=True)

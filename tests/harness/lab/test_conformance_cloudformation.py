@@ -104,7 +104,7 @@ def test_requests_that_do_not_signal(stack: Stack) -> None:
     assert stack.signal("a", "OK") == 200
     stack.aws.aws.faults.add(Fault("unavailable", action="SignalWaitCondition", count=1))
     assert stack.signal("a") == 503
-    stack.aws.aws.settings.clock_skew = 86400
+    stack.aws.aws.settings.clock_skew = 43200
     assert stack.signal("a") == 403
     assert stack.aws.aws.stacks()["ready"].signals == {}
 
