@@ -25,8 +25,8 @@ def filtered_call(action: str, filters: Mapping[str, Sequence[str]]) -> dict[str
     return call
 
 
-def all_pages(ask: Callable[[Mapping[str, str]], Element], call: Mapping[str, str]) -> list[Element]:
-    """Return every page of a listing. Raises ApiError.
+def all_pages(ask: Callable[[Mapping[str, str]], Element], call: Mapping[str, str]) -> Element:
+    """Return a response that has the elements of every page of a listing. Raises ApiError.
 
     Pages cost round trips, so a page size is added only after EC2 has refused the call, as it does in some large
     accounts (https://github.com/hashicorp/terraform-provider-aws/issues/31344).
@@ -40,4 +40,6 @@ def all_pages(ask: Callable[[Mapping[str, str]], Element], call: Mapping[str, st
         pages = [ask(call)]
     while token := pages[-1].findtext("{*}nextToken"):
         pages.append(ask({**call, "NextToken": token}))
-    return pages
+    response = pages[0].makeelement(pages[0].tag, {})
+    response.extend([element for page in pages for element in page])
+    return response

@@ -52,13 +52,13 @@ class Reader:
         if action in PAGE_SIZES:
             call["MaxResults"] = PAGE_SIZES[action]
         try:
-            pages = all_pages(lambda each: self._client.ask(each, self._left()), call)
+            response = all_pages(lambda each: self._client.ask(each, self._left()), call)
         except ApiError as error:
             if error.code != UNAUTHORIZED_CODE:
                 raise
             self.denied.append(f"ec2:{action}")
             return []
-        return [from_xml(item) for page in pages for item in page.findall(f"{{*}}{RESULT_ELEMENTS[action]}/{{*}}item")]
+        return [from_xml(item) for item in response.findall(f"{{*}}{RESULT_ELEMENTS[action]}/{{*}}item")]
 
 
 @contextmanager

@@ -180,8 +180,8 @@ class Cloud:
 
     @calling("EC2")
     def _describe(self, action: str, result: str, filters: Mapping[str, Sequence[str]]) -> list[Json]:
-        pages = all_pages(lambda each: self._ec2.ask(each, API_TIMEOUT_SECONDS), filtered_call(action, filters))
-        return [from_xml(item) for page in pages for item in page.iterfind(f"./{{*}}{result}/{{*}}item")]
+        response = all_pages(lambda each: self._ec2.ask(each, API_TIMEOUT_SECONDS), filtered_call(action, filters))
+        return [from_xml(item) for item in response.iterfind(f"./{{*}}{result}/{{*}}item")]
 
 
 def _address_calls(move: Move) -> list[Mapping[str, str]]:

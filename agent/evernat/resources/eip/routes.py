@@ -48,10 +48,9 @@ class Target(NamedTuple):
     interface_id: str = ""
 
 
-def parse(pages: Iterable[Element], tables: Iterable[str]) -> dict[Route, Target]:
-    """Return the default and NAT64 routes in the pages of the DescribeRouteTables response for `tables`."""
-    listed = (each for page in pages for each in page.findall("./{*}routeTableSet/{*}item"))
-    found = {each.findtext("{*}routeTableId", ""): each for each in listed}
+def parse(response: Element, tables: Iterable[str]) -> dict[Route, Target]:
+    """Return the default and NAT64 routes in the DescribeRouteTables response for `tables`."""
+    found = {each.findtext("{*}routeTableId", ""): each for each in response.findall("./{*}routeTableSet/{*}item")}
     targets = {Route(table): Target(NO_TABLE) for table in tables if table not in found}
     for table, element in found.items():
         items = element.findall("./{*}routeSet/{*}item")

@@ -227,8 +227,8 @@ class DriftScanner:
         self._vpc_id = self._vpc_id or _text(self._describe(client, end), "vpcId")
         wanted = {"vpc-id": [self._vpc_id], "addresses.private-ip-address": [self.expected.private_ip, self._peer_ip]}
         call = filtered_call("DescribeNetworkInterfaces", wanted)
-        pages = all_pages(lambda each: client.ask(each, end - self._now()), call)
-        return [item for page in pages for item in page.findall("./{*}networkInterfaceSet/{*}item")]
+        root = all_pages(lambda each: client.ask(each, end - self._now()), call)
+        return [*root.findall("./{*}networkInterfaceSet/{*}item")]
 
     def _describe(self, client: Ec2, end: float) -> Any:
         from _evernat_core.api import ApiError

@@ -26,7 +26,7 @@ FIRST, SECOND, LAST = (fromstring(f"<R><nextToken>{token}</nextToken></R>") for 
 )
 def test_a_page_size_is_sent_only_after_a_refusal(responses, calls):
     ask = Mock(side_effect=responses)
-    assert filters.all_pages(ask, CALL) == [each for each in responses if each is not REFUSAL]
+    assert [*filters.all_pages(ask, CALL)] == [page[0] for page in responses if page is not REFUSAL]
     assert [each.args[0] for each in ask.call_args_list] == calls
 
 

@@ -21,7 +21,7 @@ def stored(*defaults):
     items = "".join("<item>" + "".join(f"<{key}>{each[key]}</{key}>" for key in each) + "</item>" for each in fields)
     table = f"<item><routeTableId>rtb-1</routeTableId><routeSet>{items}</routeSet></item>"
     response = fromstring(f"<r><routeTableSet>{table}</routeTableSet></r>")
-    LastKnown("eipalloc-1").set_targets(routes.parse([response], ["rtb-1", "rtb-2"]))
+    LastKnown("eipalloc-1").set_targets(routes.parse(response, ["rtb-1", "rtb-2"]))
     return LastKnown("eipalloc-1").targets()
 
 
