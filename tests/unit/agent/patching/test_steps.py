@@ -11,6 +11,7 @@ from evernat.health import snapshot
 from evernat.patching import steps
 from evernat.state import path_failure
 from evernat.util import process
+from tests.support.virtual_time import VirtualClock
 
 
 @pytest.mark.parametrize("exit_code", [0, 1])
@@ -46,18 +47,8 @@ def node(monkeypatch):
     monkeypatch.setattr(path_failure, "read", lambda service_id: node.records.get(service_id, ""))
     monkeypatch.setattr(path_failure, "record", node.records.__setitem__)
     monkeypatch.setattr(path_failure, "clear", node.records.pop)
-    monkeypatch.setattr(steps, "time", VirtualTime())
+    monkeypatch.setattr(steps, "time", VirtualClock())
     return node
-
-
-class VirtualTime:
-    now = 0.0
-
-    def monotonic(self):
-        return self.now
-
-    def sleep(self, seconds):
-        self.now += seconds
 
 
 @pytest.mark.parametrize("failing", ["move", "trace"])
