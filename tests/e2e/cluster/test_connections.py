@@ -18,11 +18,12 @@ from tests.support.e2e.topologies import BOTH
 pytestmark = BOTH
 
 
-def test_an_account_that_refuses_unpaged_listings_passes_verify_and_fails_over(
+def test_an_account_that_refuses_unpaged_listings_passes_site_and_verify_and_fails_over(
     pair: PairUnderTest, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(pair.lab.aws.settings, "needs_page_size", True)
     before, mark = pair.holder, pair.lab.aws.calls.mark()
+    pair.playbook("site")
     pair.playbook("verify")
     with pair.moves() as moves, pair.traffic() as traffic:
         wait_until_replicated(pair, traffic)

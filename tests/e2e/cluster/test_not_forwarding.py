@@ -172,6 +172,8 @@ def test_in_a_partial_outage_the_standbys_old_failure_is_logged_and_needs_a_swit
         time.sleep(8 * INTERVAL)  # for the watcher's baseline of replies
         with partial(pair):
             wait_for("the reason is logged", is_logged_while_most_connections_fail, 4 * SECONDS, attributes)
+            refusal = pair.playbook("switchover", "-e", f"switchover_from={pair.name(new)}", check=False)
+            assert any("'inet other forward'" in line for line in failures(refusal.output)), refusal.tail(60)
             assert pair.holder == new
             pair.run(new, "evernat", "move", "--from", pair.name(new), timeout=2 * SECONDS)  # as the manual advises
             assert (pair.holder, warnings()) == (old, 1)

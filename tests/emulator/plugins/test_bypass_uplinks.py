@@ -154,6 +154,17 @@ def test_a_misrouted_cluster_subnet_is_named_with_a_way_out(account: Gateways) -
     assert account.targets() == [working] * 3
 
 
+def test_correcting_the_route_table_as_advised_ends_the_warning(account: Gateways) -> None:
+    account.build("elastic_ip")
+    next_hop = transit(account)
+    reroute(account, 0, next_hop, "0.0.0.0/0")
+    assert_warns(account, 0, next_hop)
+    gateways = account.targets()
+    reroute(account, 0, internet(account), "0.0.0.0/0")
+    assert_silent(account, 0)
+    assert account.targets() == gateways
+
+
 def test_a_cluster_behind_a_transit_gateway_stays_behind_that_one(account: Gateways) -> None:
     next_hop = transit(account)
     reroute(account, 0, next_hop, "0.0.0.0/0")

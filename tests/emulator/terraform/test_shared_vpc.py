@@ -38,7 +38,7 @@ def test_the_plan_refuses_route_tables_only_in_a_shared_vpc_and_calls_nothing_ne
 
 
 @pytest.mark.slow
-def test_a_failed_apply_of_an_earlier_version_can_be_corrected_as_advised_or_destroyed(tmp_path: Path) -> None:
+def test_destroy_removes_a_failed_apply_of_0_7_1_and_a_cluster_without_tables_applies(tmp_path: Path) -> None:
     with deployment(tmp_path, unseen=()) as root:
         net = root.create_network()
         root.aws.settings.vpc_owner = OWNER
