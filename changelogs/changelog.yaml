@@ -693,9 +693,9 @@ releases:
       - Since 0.7.1, if EC2 carries out a standby's ``DisassociateAddress`` minutes
         late, the egress IP stays free and its clients have no NAT. The drift check
         reports that, and repairs it if ``cluster_repair_drift`` includes ``elastic_ip``.
-      - Since 0.7.1, the maintenance window tests such a standby with the clients'
-        traffic if it has any update, which costs them some seconds if it is still
-        broken. Pacemaker's standby mode prevents that.
+      - Since 0.7.1, the maintenance window tests a standby that has a path failure
+        with the clients' traffic, if there is any update. The clients lose some seconds
+        if the standby is still broken. Pacemaker's standby mode prevents that.
       minor_changes:
       - Terraform - the plan refuses route tables in a VPC that another account shares.
         ``destroy`` removes what an earlier ``apply`` has left there.
