@@ -662,7 +662,7 @@ releases:
       - teardown, bypass, to_nat_gateways - a setting that matches nothing stops the
         command, unless another setting is an ID in this account. Matching tags had
         let one account's settings remove another account's cluster.
-      release_summary: Released on 2027-01-03. Terraform users need this version.
+      release_summary: Released on 2027-01-04. Terraform users need this version.
         AWS closes idle connections, and the instances of earlier versions then repeat
         their playbook without end, so that a migration from a NAT gateway can stop
         after the gateway is deleted.
@@ -672,7 +672,7 @@ releases:
     - small.yml
     - updates.yml
     - wire.yml
-    release_date: '2027-01-03'
+    release_date: '2027-01-04'
   0.7.2:
     changes:
       bugfixes:
@@ -711,4 +711,25 @@ releases:
         limits.
     fragments:
     - limits.yml
+    release_date: '2027-01-04'
+  0.7.3:
+    changes:
+      bugfixes:
+      - bypass - does not choose a regional NAT gateway whose route table has no route
+        to the internet.
+      - site - keeps a working default route to a firewall endpoint in a VPC from
+        ``provision_network``.
+      - site - refreshes apt's package lists if an installation fails, because they
+        can be empty, outdated or partial despite a recent date.
+      - switchover - separates each advised command from the next sentence.
+      - tools/bypass.sh - stops with an error if it is pasted into zsh.
+      minor_changes:
+      - check_plan.py - refuses to remove any Elastic IP of an instance while a route
+        leads to one of its ENIs, and names the instance. This includes a spare address,
+        because the plan does not show which one carries the traffic.
+      release_summary: Released on 2027-01-04. The playbooks install their packages
+        despite empty package lists, and the plan check and the bypass detect two
+        more ways to lose NAT.
+    fragments:
+    - guards.yml
     release_date: '2027-01-04'

@@ -13,7 +13,9 @@ from lab.account import FLOATING_ADDRESS, Account
 from lab.vpc.fabric import OPERATOR_ADDRESS
 
 # The oldest comes first.
-RELEASES = ("6c69a0c", "a869bf4", "3215b85", "3a49e224", "4feba8cc", "62b59f99", "660631d7", "0a3eb19e", "231d6ad4")
+RELEASES = (
+    "6c69a0c", "a869bf4", "3215b85", "3a49e224", "4feba8cc", "62b59f99", "660631d7", "0a3eb19e", "231d6ad4", "b7f770dd",
+)  # fmt: skip
 WITH_SERVICES = {
     "a869bf4": 2,
     "3215b85": 3,
@@ -23,10 +25,11 @@ WITH_SERVICES = {
     "660631d7": 2,
     "0a3eb19e": 2,
     "231d6ad4": 2,
+    "b7f770dd": 2,
 }  # which build pairs with a host per zone, too, and in how many zones at most
 # The releases that accept `provision_failover: elastic_ip` in one AZ.
-WITH_SINGLE_AZ_ELASTIC_IP = ("4feba8cc", "62b59f99", "660631d7", "0a3eb19e", "231d6ad4")
-WITH_NAT64 = ("62b59f99", "660631d7", "0a3eb19e", "231d6ad4")
+WITH_SINGLE_AZ_ELASTIC_IP = ("4feba8cc", "62b59f99", "660631d7", "0a3eb19e", "231d6ad4", "b7f770dd")
+WITH_NAT64 = ("62b59f99", "660631d7", "0a3eb19e", "231d6ad4", "b7f770dd")
 
 
 class NoHistory(Exception):

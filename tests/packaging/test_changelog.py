@@ -52,3 +52,9 @@ def test_each_listed_module_exists() -> None:
 def test_each_release_begins_with_its_date() -> None:
     for release in RELEASES.values():
         assert release["changes"]["release_summary"].startswith(f"Released on {release['release_date']}.")
+
+
+def test_the_table_of_versions_has_the_changelogs_dates() -> None:
+    rows = re.findall(r"^\| ([\d.]+) \| ([\d-]+) \|", (ROOT / "docs" / "upgrading.md").read_text(), flags=re.M)
+    assert rows
+    assert rows == [(version, RELEASES[version]["release_date"]) for version, _date in rows]
