@@ -106,8 +106,8 @@ start_suite() {
     snapshots) need_packages shellcheck && run_pytest -n auto "${by_file[@]}" "tests/$suite" "$@" ;;
     unit | simulation | emulator/plugins) run_pytest -n auto "${by_file[@]}" "tests/$suite" "$@" ;;
     # Playbooks and applies mostly wait, so they get more workers than there are cores.
-    emulator/ansible) run_pytest -n 4 "${by_file[@]}" "tests/$suite" "$@" ;;
-    emulator/terraform) need_opentofu && run_pytest -n 3 "${by_file[@]}" "tests/$suite" "$@" ;;
+    emulator/ansible) need_optional python3-apt && run_pytest -n 4 "${by_file[@]}" "tests/$suite" "$@" ;;
+    emulator/terraform) need_opentofu && need_optional zsh && run_pytest -n 3 "${by_file[@]}" "tests/$suite" "$@" ;;
     docsite) need_packages chromium chromium-driver && run_pytest "tests/$suite" "$@" ;;
     debian) need_gpg && run_pytest "tests/$suite" "$@" ;;
     # Two clusters or VMs at a time.
@@ -137,8 +137,10 @@ run_seeds() { tests/simulation/run --first $((TURN * 5000)) --seeds 5000 --profi
 # Debian does not package OpenTofu.
 need_opentofu() { "$VENV/bin/python" -m tests.support.terraform.tofu; }
 
-# Without root, the tests that need gpg are skipped if it is missing.
-need_gpg() { [ "$(id -u)" -ne 0 ] || need_packages gpg gpg-agent; }
+# Without root, the tests that need these packages are skipped if one is missing.
+need_optional() { [ "$(id -u)" -ne 0 ] || need_packages "$@"; }
+
+need_gpg() { need_optional gpg gpg-agent; }
 
 # Print the tests of a shipped file: those at its mirrored path in tests/unit, or else those of its directory.
 tests_of() {

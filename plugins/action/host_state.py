@@ -5,19 +5,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from ansible.plugins.action import ActionBase
 
 MODULE_NAME = "evernat.aws.host_state"
 # policy_rc_d keeps apt from starting services: Debian would start Corosync as a single-node cluster.
-APT_OPTIONS = {
-    "install_recommends": False,
-    "policy_rc_d": 101,
-    "update_cache": True,
-    "cache_valid_time": 3600,
-    "lock_timeout": 300,
-}
+APT_OPTIONS = {"install_recommends": False, "policy_rc_d": 101, "lock_timeout": 300}
+REFRESH_IF_OLD = {"update_cache": True, "cache_valid_time": 3600}
+REFRESH = {"update_cache": True, "cache_valid_time": 0}
+NO_REFRESH = {"update_cache": False, "cache_valid_time": 0}
 
 
 class ActionModule(ActionBase):
@@ -37,14 +35,32 @@ class ActionModule(ActionBase):
         return {**result, **module_result}
 
     def _install(self, packages: list[str], task_vars: dict[str, Any] | None) -> dict[str, Any]:
-        """Install packages. A failed update of the lists does not matter if the other apt sources have them."""
-        options = {**APT_OPTIONS, "name": packages}
-        first: dict[str, Any] = self._execute_module("ansible.builtin.apt", options, task_vars=task_vars)
+        """Install packages. Refresh recent package lists only after a failure, because that can take minutes.
+
+        Ansible takes the date of the lists' directory for their age, and apt changes that date even if it fetches
+        nothing. Recent lists can therefore be empty, outdated or partial.
+        """
+        result = self._try_install(packages, REFRESH_IF_OLD, task_vars)
+        if result.get("failed"):
+            return self._try_install(packages, REFRESH, task_vars)
+        return result
+
+    def _try_install(
+        self, packages: list[str], refresh: Mapping[str, Any], task_vars: dict[str, Any] | None
+    ) -> dict[str, Any]:
+        """Install packages. A failed refresh does not matter if the other apt sources have them."""
+        first = self._run_apt(packages, refresh, task_vars)
         if not first.get("failed"):
             return first
-        options.update(update_cache=False, cache_valid_time=0)
-        second: dict[str, Any] = self._execute_module("ansible.builtin.apt", options, task_vars=task_vars)
+        second = self._run_apt(packages, NO_REFRESH, task_vars)
         if second.get("failed"):
             return first
         self._display.warning(f"apt has installed {', '.join(packages)} despite an error: {first.get('msg')}")
         return second
+
+    def _run_apt(
+        self, packages: list[str], refresh: Mapping[str, Any], task_vars: dict[str, Any] | None
+    ) -> dict[str, Any]:
+        options = {**APT_OPTIONS, **refresh, "name": packages}
+        result: dict[str, Any] = self._execute_module("ansible.builtin.apt", options, task_vars=task_vars)
+        return result

@@ -19,9 +19,10 @@ def test_a_package_alone_is_a_change() -> None:
 
 
 def test_no_file_is_written_if_apt_fails() -> None:
-    failed = {"failed": True, "msg": "no such package"}
-    responses = [{"missing": ["corosync"]}, failed, {"failed": True, "msg": "nor without an update"}]
-    assert action(ActionModule, responses, packages=["corosync"]).run() == failed
+    """The error of the forced refresh is reported, because it names an unreachable mirror."""
+    errors = [{"failed": True, "msg": each} for each in ("no package", "no package", "no mirror", "no package")]
+    responses = [{"missing": ["corosync"]}, *errors]
+    assert action(ActionModule, responses, packages=["corosync"]).run() == {"failed": True, "msg": "no mirror"}
 
 
 def test_apt_is_not_asked_for_what_is_there() -> None:
