@@ -114,6 +114,18 @@ class Plan:
         """Return the Elastic IPs by allocation ID."""
         return {each["id"]: _address(each) for each in self.existing("aws_eip")}
 
+    def attachments(self) -> dict[str, str]:
+        """Return the instance of each attached ENI, as far as the state shows it."""
+        found = {}
+        for instance in self.existing("aws_instance", "aws_spot_instance_request"):
+            found[instance.get("primary_network_interface_id")] = instance.get("spot_instance_id") or instance.get("id")
+        for interface in self.existing("aws_network_interface"):
+            for attachment in interface.get("attachment") or ():
+                found[interface.get("id")] = instance_of(attachment)
+        for attachment in self.existing("aws_network_interface_attachment"):
+            found[attachment.get("network_interface_id")] = instance_of(attachment)
+        return {eni: instance_id for eni, instance_id in found.items() if eni and instance_id}
+
     def new_gateways(self) -> list[Change]:
         """Return the NAT gateways that are created. One that has failed is tainted, and so is replaced."""
         return [each for each in self.of_type("aws_nat_gateway") if each.is_created]
@@ -201,6 +213,11 @@ def nat_target(route: Json) -> str:
     return route.get("nat_gateway_id") or route.get("network_interface_id") or ""
 
 
+def instance_of(resource: Json) -> str:
+    """Return the instance of an address, an association or an attachment, or an empty string."""
+    return resource.get("instance") or resource.get("instance_id") or ""
+
+
 def allocation_ids(gateway: Json) -> list[str]:
     """Return those Elastic IPs of a NAT gateway that are known."""
     return [each for each in (gateway.get("allocation_id"), *(gateway.get("secondary_allocation_ids") or ())) if each]
@@ -223,7 +240,7 @@ def _address(values: Json) -> Address:
         public_ip=values.get("public_ip") or values["id"],
         association_id=values.get("association_id") or "",
         interface_id=values.get("network_interface") or values.get("network_interface_id") or "",
-        instance_id=values.get("instance") or values.get("instance_id") or "",
+        instance_id=instance_of(values),
         private_ip=values.get("private_ip") or "",
     )
 

@@ -11,9 +11,10 @@ from _evernat_core import dependents
 from _evernat_core.routes import DEFAULT_ROUTE_CIDR
 from plan_check import state_tables
 from plan_check.clusters import Cluster, clusters, is_of_cluster
-from plan_check.plan import Address, Change, Plan, Rerouting, allocation_ids
+from plan_check.plan import Address, Change, Plan, Rerouting, allocation_ids, instance_of
 
 EVERYONE = (DEFAULT_ROUTE_CIDR,)
+ADDRESS_TYPES = ("aws_eip_association", "aws_eip")
 
 
 class Nat(NamedTuple):
@@ -149,8 +150,7 @@ def _deleted_instances(plan: Plan) -> Iterator[Retirement]:
 
 def _disconnected_interfaces(plan: Plan) -> Iterator[Retirement]:
     """Yield the ENIs outside the clusters that lose their instance or their Elastic IP for good."""
-    kinds = ("aws_autoscaling_group", "aws_network_interface_attachment", "aws_eip_association", "aws_eip")
-    for change in plan.deleted(*kinds):
+    for change in plan.deleted("aws_autoscaling_group", "aws_network_interface_attachment", *ADDRESS_TYPES):
         if change.remains or is_of_cluster(plan, change):
             continue
         interface_ids = [change.before.get("network_interface_id") or change.before.get("network_interface")]
@@ -158,7 +158,10 @@ def _disconnected_interfaces(plan: Plan) -> Iterator[Retirement]:
             interface_ids = [eni.before["id"] for eni in _forwarding_enis(plan) if eni.module == change.module]
         for each in interface_ids:
             if each and not cluster_with(plan, each) and each not in gateway_interface_ids(plan):
-                yield Retirement(_server_with(plan, each), f"would lose {change.address}")
+                nat = _server_with(plan, each)
+                if change.type in ADDRESS_TYPES:
+                    nat = _whole_instance(plan, nat, each, instance_of(change.before))
+                yield Retirement(nat, f"would lose {change.address}")
 
 
 def _server_with(plan: Plan, interface_id: str) -> Nat:
@@ -199,11 +202,24 @@ def _nat_with(plan: Plan, target_id: str) -> Nat:
 
 
 def _holder(plan: Plan, address: Address) -> Nat:
-    """Return the NAT that has an address. An instance may get its clients on another ENI than the address's."""
+    """Return the NAT that has an address."""
     nat = _nat_with(plan, address.interface_id)
-    if cluster_with(plan, address.interface_id) or not address.instance_id:
+    if cluster_with(plan, address.interface_id):
         return nat
-    return nat._replace(name=address.instance_id, target_ids=nat.target_ids | {address.instance_id})
+    return _whole_instance(plan, nat, address.interface_id, address.instance_id)
+
+
+def _whole_instance(plan: Plan, nat: Nat, interface_id: str, instance_id: str) -> Nat:
+    """Extend the ENI that has an address to its instance, which may get its clients on another ENI.
+
+    EC2 names the instance in each route to one of its ENIs. An inline route in the state names only the ENI.
+    """
+    attachments = plan.attachments()
+    instance_id = instance_id or attachments.get(interface_id, "")
+    if not instance_id:
+        return nat
+    interface_ids = {each for each in attachments if attachments[each] == instance_id}
+    return nat._replace(name=instance_id, target_ids=nat.target_ids | {instance_id, *interface_ids})
 
 
 def _gateway(change: Change) -> Nat:

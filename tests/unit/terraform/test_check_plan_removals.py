@@ -6,7 +6,18 @@ from __future__ import annotations
 
 import pytest
 
-from tests.support.terraform.plans import DEFAULT, NAT64, Workspace, change, created, deleted, kept, route, table
+from tests.support.terraform.plans import (
+    DEFAULT,
+    NAT64,
+    Workspace,
+    change,
+    created,
+    deleted,
+    kept,
+    rerouted,
+    route,
+    table,
+)
 
 PEERING = {"cidr_block": "10.1.0.0/16", "vpc_peering_connection_id": "pcx-1"}
 OLD_ENI = {"id": "eni-old", "subnet_id": "subnet-1", "source_dest_check": False, "attachment": [{"instance": "i-old"}]}
@@ -91,3 +102,66 @@ def test_the_address_of_a_server_outside_the_state_may_go_once_both_vpcs_are_rea
     assert "of rtb-2 would still lead to it" in workspace.refusal(plan, "--release 192.0.2.7")
     workspace.set_tables(first)
     assert "Use the credentials of the plan's account" in workspace.refusal(plan, "--release 192.0.2.7")
+
+
+# --- an instance that has its address on one ENI, and gets its clients on another
+
+RELEASE = "--release 192.0.2.7"
+SUBNET = TWO_VPCS[0]
+INSTANCE = kept("aws_instance.nat", id="i-7", **SERVER)
+ASSOCIATION = deleted("aws_eip_association.nat", network_interface_id="eni-7", instance_id="i-7")
+ADDRESS_LOSSES = {
+    "association": [ASSOCIATION],
+    "address": [deleted("aws_eip.nat", **ADDRESS["change"]["before"], instance="i-7")],
+    "instance in the state": [ADDRESS, INSTANCE],
+    "spot": [ADDRESS, kept("aws_spot_instance_request.nat", id="sir-7", spot_instance_id="i-7", **SERVER)],
+}
+
+
+def table_to(interface_id, instance_id, subnet="subnet-b"):
+    found = table("rtb-b", subnet, {DEFAULT: interface_id})
+    found["Routes"][-1]["InstanceId"] = instance_id
+    return found
+
+
+@pytest.mark.parametrize("subnets", [[SUBNET], TWO_VPCS], ids=["one VPC", "two VPCs"])
+@pytest.mark.parametrize("loss", ADDRESS_LOSSES)
+def test_an_instance_keeps_its_address_until_no_route_leads_to_any_of_its_enis(tmp_path, loss, subnets):
+    workspace, plan = Workspace(tmp_path), [*ADDRESS_LOSSES[loss], *subnets]
+    others = [table("rtb-public", "subnet-1", {DEFAULT: "igw-1"}), table("rtb-2", "subnet-2", {}, "vpc-2")]
+    for interface_id in ("eni-inner", "eni-7"):
+        workspace.set_tables(*others, table_to(interface_id, "i-7"))
+        assert workspace.refusal(plan, RELEASE).startswith(
+            f"i-7 would lose {plan[0]['address']}, but the route 0.0.0.0/0 of rtb-b would still lead to it."
+        )
+    for harmless in (table_to("eni-8", "i-8"), table_to("eni-inner", "i-7", subnet="")):
+        workspace.set_tables(*others, harmless)
+        assert workspace.refusal(plan, RELEASE) == ""
+
+
+def test_the_address_may_go_in_the_step_that_moves_the_route(tmp_path):
+    workspace = Workspace(tmp_path)
+    workspace.set_tables(table("rtb-public", "subnet-1", {DEFAULT: "igw-1"}), table_to("eni-inner", "i-7"))
+    moved = rerouted("aws_route.default", "eni-inner", "nat-1", "rtb-b")
+    assert workspace.refusal([ASSOCIATION, SUBNET, moved]) == ""
+
+
+@pytest.mark.parametrize(("instance_id", "is_refused"), [("i-7", True), ("i-8", False)])
+@pytest.mark.parametrize("shown_by", ["route", "ENI", "attachment"])
+def test_the_state_alone_shows_a_route_to_another_eni(tmp_path, shown_by, instance_id, is_refused):
+    inline = kept("aws_route_table.b", id="rtb-b", route=[{"cidr_block": DEFAULT, "network_interface_id": "eni-inner"}])
+    attached = {"network_interface_id": "eni-inner", "instance_id": instance_id}
+    state = {
+        "route": [kept("aws_route.default", **route("rtb-b", "eni-inner"), instance_id=instance_id)],
+        "ENI": [inline, kept("aws_network_interface.inner", id="eni-inner", attachment=[{"instance": instance_id}])],
+        "attachment": [inline, kept("aws_network_interface_attachment.inner", **attached)],
+    }
+    refusal = Workspace(tmp_path).refusal([ASSOCIATION, *state[shown_by]], "--state-only")
+    assert ("i-7 would lose aws_eip_association.nat" in refusal, bool(refusal)) == (is_refused, is_refused)
+
+
+def test_an_instance_may_lose_an_eni_that_has_no_route(tmp_path):
+    workspace = Workspace(tmp_path)
+    workspace.set_tables(table_to("eni-inner", "i-7"))
+    spare = deleted("aws_network_interface_attachment.spare", network_interface_id="eni-spare", instance_id="i-7")
+    assert workspace.refusal([spare, SUBNET, INSTANCE]) == ""
