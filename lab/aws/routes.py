@@ -132,6 +132,9 @@ def state(route: Any) -> str:
         gateway = route.gateway
         there = gateway.ec2_backend.internet_gateways.get(gateway.id) is gateway and gateway.vpc is not None
         return "active" if there else "blackhole"
+    if route.vpc_endpoint_id:
+        endpoint = route.route_table.ec2_backend.vpc_end_points[route.vpc_endpoint_id]
+        return "blackhole" if endpoint.state == "deleted" else "active"
     return "active"
 
 

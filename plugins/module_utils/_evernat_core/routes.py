@@ -25,6 +25,7 @@ NAT64_PREFIX = "64:ff9b::/96"
 PROPAGATED_ORIGIN = "EnableVgwRoutePropagation"  # the Origin of routes propagated by a VPN gateway
 # ID prefixes of NAT devices. A subnet whose default route points to one is private.
 NAT_ID_PREFIXES = ("nat-", "eni-", "i-")
+FIREWALL_ID_PREFIX = "vpce-"  # of a Network Firewall or Gateway Load Balancer endpoint
 NARROW_ROUTES = "narrow routes"  # the routes to the internet gateway cover only some networks
 TARGET_KEY_PATTERN = re.compile(r"(?!destination|.*owner).*(id|arn)")  # keys that name a route's target, in lowercase
 
@@ -110,7 +111,7 @@ def internet_route_doubt(routes: Collection[AwsObject]) -> str:
     That is NARROW_ROUTES, or a next hop such as a transit gateway or VPN. A firewall endpoint raises no doubt.
     """
     if next_hop := middlebox(routes):
-        return "" if next_hop.startswith("vpce-") else next_hop
+        return "" if next_hop.startswith(FIREWALL_ID_PREFIX) else next_hop
     destinations = internet_destinations(routes)
     cidrs = [Cidr(each) for each in destinations if "/" in each]
     return NARROW_ROUTES if destinations and uncovered(Cidr(DEFAULT_ROUTE_CIDR), cidrs) else ""
@@ -120,6 +121,12 @@ def middlebox(routes: Iterable[AwsObject]) -> str:
     """Return the firewall endpoint, transit gateway or the like through which a NAT's subnet sends, or ""."""
     next_hop = default_route_target(routes)
     return "" if next_hop.startswith(("igw-", *NAT_ID_PREFIXES)) else next_hop
+
+
+def leads_to_firewall(routes: Iterable[AwsObject]) -> bool:
+    """Return whether the default route leads to a firewall endpoint, and is no blackhole."""
+    next_hop = default_route_target(routes)
+    return next_hop.startswith(FIREWALL_ID_PREFIX) and not leads_nowhere(next_hop)
 
 
 def non_default_routes(routes: Iterable[AwsObject], interface_ids: Collection[str]) -> list[tuple[str, str]]:

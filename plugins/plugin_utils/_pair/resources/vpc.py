@@ -14,7 +14,10 @@ from typing import Any, NamedTuple
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, query
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import PAIR_TAG, tag_specifications
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import internet_destinations
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
+    internet_destinations,
+    leads_to_firewall,
+)
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import join_words
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import set_default_route
@@ -108,12 +111,16 @@ def _subnet(pair: Pair, vpc_id: str, cidr: str, kind: str, tags: Mapping[str, st
 def _table(
     pair: Pair, vpc_id: str, kind: str, subnets: Sequence[str], tags: Mapping[str, str], gateway: str = ""
 ) -> Plan:
-    """Create or update a route table and return its ID. `gateway` is the target of its default route."""
+    """Create or update a route table and return its ID.
+
+    gateway: the target of its default route, unless the user has put a firewall endpoint in between.
+    """
     named = {**tags, "Name": f"{pair.name}-{kind}"}
     found: AwsObject = next(iter(tagged(pair.vpc["tables"], named)), {})
     text = f"{'change' if found else 'create'} the {kind} route table"
     table = found.get("RouteTableId") or (yield from _create(text, "route-table", {"VpcId": vpc_id}, named))
-    if gateway and not internet_destinations(found.get("Routes", [])):
+    routes = found.get("Routes", [])
+    if gateway and not (internet_destinations(routes) or leads_to_firewall(routes)):
         yield from set_default_route(text, table, GatewayId=gateway)
     used = {each.get("SubnetId") for each in found.get("Associations", [])}
     for subnet in (each for each in subnets if each not in used):
