@@ -226,6 +226,77 @@ def test_a_gateway_that_was_deleted_for_its_address_is_no_last_resort(account: G
     assert account.targets() == [account.eni("nat-a")] * 3
 
 
+# --- regional gateways
+
+
+def regional_gateway(account: Gateways, monkeypatch: pytest.MonkeyPatch, table_id: str = "") -> str:
+    """Create a gateway that has the route table of subnet 2, and no subnet. The emulator has only zonal gateways."""
+    gateway_id = account.gateway(2)
+    own_table = {"AvailabilityMode": "regional", "RouteTableId": table_id or table(account, 2)}
+    answer = Gateways._answer
+
+    def answer_as_regional(*arguments):
+        response = answer(*arguments)
+        for each in response.get("NatGateways", ()):
+            if each["NatGatewayId"] == gateway_id:
+                del each["SubnetId"]
+                each.update(own_table)
+        return response
+
+    monkeypatch.setattr(Gateways, "_answer", answer_as_regional)
+    return gateway_id
+
+
+@pytest.mark.parametrize("layout", ["default route", "two halves", "firewall", "table not listed"])
+def test_a_regional_gateway_that_works_is_used(account: Gateways, monkeypatch, layout: str) -> None:
+    account.build("elastic_ip")
+    gateway = regional_gateway(account, monkeypatch, "rtb-unlisted" if layout == "table not listed" else "")
+    if layout == "two halves":
+        reroute(account, 2, internet(account), "0.0.0.0/1", "128.0.0.0/1")
+    elif layout == "firewall":
+        reroute(account, 2, firewall(account), "0.0.0.0/0")
+    for options in ({}, {}, {"bypass_gateway_ids": gateway}):
+        assert account.moved(**options)["warnings"] == []
+        assert (account.targets(), [*account.gateways()]) == ([gateway] * 3, [gateway])
+
+
+@pytest.mark.parametrize("fault", ["no route", "only IPv6", "blackhole"])
+def test_a_regional_gateway_without_an_internet_route_gets_no_clients(account: Gateways, monkeypatch, fault) -> None:
+    account.build("elastic_ip")
+    gateway = regional_gateway(account, monkeypatch)
+    if fault == "blackhole":
+        deleted = account.gateway(1)
+        reroute(account, 2, {"NatGatewayId": deleted}, "0.0.0.0/0")
+        account.delete_gateway(deleted)
+    else:
+        reroute(account, 2, internet(account), *(["::/0"] if fault == "only IPv6" else []))
+    assert "which is no working public NAT gateway" in account.refused_move(bypass_gateway_ids=gateway)
+    assert_silent(account, 0)
+    assert_silent(account, 0)
+
+
+def test_a_repeated_bypass_leaves_a_regional_gateway_that_has_lost_its_route(account: Gateways, monkeypatch) -> None:
+    account.build("elastic_ip")
+    regional_gateway(account, monkeypatch)
+    assert_silent(account, 2)
+    reroute(account, 2, {})
+    assert_silent(account, 0)
+
+
+def test_a_dead_regional_gateway_is_no_success_at_a_full_quota(account: Gateways, monkeypatch) -> None:
+    account.build("elastic_ip")
+    gateway = regional_gateway(account, monkeypatch)
+    reroute(account, 2, {})
+    fill_quota(account)
+    for _attempt in range(2):
+        assert "reached its Elastic IP quota" in account.move()["msg"]
+        assert account.targets() == [account.eni("nat-a")] * 3
+
+    account.ec2.create_route(RouteTableId=table(account, 2), **DEFAULT, **internet(account))
+    account.moved()
+    assert account.targets() == [gateway] * 3
+
+
 # --- firewalls
 
 

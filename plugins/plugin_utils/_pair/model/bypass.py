@@ -203,8 +203,13 @@ class Bypass:
             each
             for each in self.clients.nat_gateways
             if each["State"] in (gateways.PENDING, gateways.AVAILABLE) and each.get("ConnectivityType") != "private"
-            if not each.get("SubnetId") or self._is_public(each["SubnetId"])  # a regional gateway has no subnet
+            if self._has_internet_route(each)
         ]
+
+    def _has_internet_route(self, gateway: AwsObject) -> bool:
+        if gateway.get("SubnetId"):
+            return self._is_public(gateway["SubnetId"])
+        return not gateways.lacks_internet_route(gateway, self.clients.tables)  # a regional one has its own table
 
     @cached_property
     def _usable_subnets(self) -> list[str]:

@@ -46,8 +46,13 @@ def leads_to(route: Route, gateway: AwsObject) -> bool:
 
 def forwards(gateway: AwsObject, tables: Iterable[AwsObject]) -> bool:
     """Return whether a gateway is available, and has a route on which its packets can leave."""
+    return gateway["State"] == AVAILABLE and not lacks_internet_route(gateway, tables)
+
+
+def lacks_internet_route(gateway: AwsObject, tables: Iterable[AwsObject]) -> bool:
+    """Return whether a gateway's route table is among `tables`, and has no route to the internet."""
     table = dependents.table_of_gateway(gateway, tables)
-    return gateway["State"] == AVAILABLE and not (table and routes.internet_route_problem(table["Routes"]))
+    return bool(table and routes.internet_route_problem(table["Routes"]))
 
 
 def routes_to(gateway: AwsObject, tables: Iterable[AwsObject]) -> list[Route]:
