@@ -135,7 +135,7 @@ def main(arguments: Sequence[str]) -> int:
     text = [refused] if refused else report_lines(planned, options, suggested)
     code = NOT_MOVED if refused else exit_code(planned, options.checks)
     if options.as_json:
-        report = {"moves": [move.as_data() for move in planned], "refused": refused, "text": " ".join(text)}
+        report = {"moves": [move.as_data() for move in planned], "refused": refused, "text": as_paragraph(text)}
         print(json.dumps({**report, "suggested_from": suggested}))
     else:
         print("\n".join(text), file=sys.stderr if code else sys.stdout)
@@ -247,6 +247,12 @@ def report_lines(planned: Sequence[Move], options: Options, suggested: str = "")
     return [*lines, *_describe_failback(planned, options.checks)]
 
 
+def as_paragraph(lines: Sequence[str]) -> str:
+    """Join output lines. A period separates a command that ends a line from the next sentence."""
+    sentences = [line if line.endswith(".") else f"{line}." for line in lines[:-1]]
+    return " ".join([*sentences, *lines[-1:]])
+
+
 def _describe_failback(planned: Sequence[Move], is_dry_run: bool) -> Iterator[str]:
     """Say when the traffic returns to the preferred nodes that it has left, and how to prevent that."""
     for move in planned:
@@ -262,7 +268,7 @@ def _describe_failback(planned: Sequence[Move], is_dry_run: bool) -> Iterator[st
         standby = f"sudo crm_standby --node {move.old}"
         yield f"The traffic fails back once {move.old} has been ready for {delay}."
         yield f"To prevent that, run: {standby} --update on"
-        yield f"{move.old} then takes no traffic, even in a failure, until you run: {standby} --delete"
+        yield f"In standby mode, {move.old} takes no traffic, even in a failure, until you run: {standby} --delete"
 
 
 def _describe_plan(move: Move) -> str:

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Test the commands that a new user types first, and that their output says what happens next."""
 
+import json
 import socket
 from types import SimpleNamespace
 
@@ -28,6 +29,16 @@ def test_a_drain_says_when_the_traffic_returns_and_how_to_prevent_that(arguments
     assert "fails back once nat-a has been ready for 5 minutes" in text
     assert "sudo crm_standby --node nat-a --update on" in text
     assert "sudo crm_standby --node nat-a --delete" in text
+
+
+def test_in_the_playbooks_message_a_command_does_not_run_into_the_next_sentence(monkeypatch, capsys):
+    monkeypatch.setattr(move.os, "geteuid", lambda: 0)
+    monkeypatch.setattr(move.commands, "begin", lambda argv, takes_input=False: None)
+    monkeypatch.setattr(move.snapshot, "take", lambda is_root: seen_in_zones())
+    assert move.main(["--from", "nat-a", "--check", "--json"]) == 0
+    text = json.loads(capsys.readouterr().out)["text"]
+    assert "5 minutes. To prevent that, run: sudo crm_standby --node nat-a --update on. In standby mode," in text
+    assert text.endswith("--delete")
 
 
 def test_without_failback_a_drain_says_how_to_return():
