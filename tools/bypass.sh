@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Send a cluster's clients through one NAT gateway, without Ansible. See "Bypass the cluster" in docs/troubleshooting.md.
+# Send the clients of a cluster through one NAT gateway, without Ansible. See "Bypass the cluster" in docs/troubleshooting.md.
 # Set the two variables below. Then run this file, or paste it into bash, for example in CloudShell. It needs only the AWS CLI.
 # The gateway sends straight to the internet gateway, so it goes around any firewall behind the cluster.
 # shellcheck disable=SC2086 # lists of IDs are split into arguments

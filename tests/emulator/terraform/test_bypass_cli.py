@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 import re
+import shutil
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -274,3 +275,17 @@ def test_another_shell_is_named_as_the_problem(script: str, tmp_path: Path) -> N
     command = ["/bin/dash", ROOT / "tools" / script]
     done = subprocess.run(command, env={"PATH": str(tmp_path)}, capture_output=True, text=True, timeout=60)
     assert (done.returncode, done.stderr) == (1, "These commands need bash. Run bash, and repeat them there.\n")
+
+
+@pytest.mark.skipif(not shutil.which("zsh"), reason="needs zsh")
+@pytest.mark.parametrize("script", ["bypass.sh", "finish_bypass.sh"])
+def test_a_script_that_is_pasted_into_zsh_stops_at_its_guard(script: str, tmp_path: Path) -> None:
+    """An interactive zsh runs comments as commands, so an apostrophe in one would begin a string."""
+    with (ROOT / "tools" / script).open() as keyboard:
+        done = subprocess.run(
+            [str(shutil.which("zsh")), "--no-rcs", "--no-zle", "--interactive"],
+            stdin=keyboard, capture_output=True, text=True, cwd=tmp_path, timeout=60, start_new_session=True,
+            env={"PATH": str(tmp_path), "HOME": str(tmp_path)},
+        )  # fmt: skip
+    assert (done.returncode, done.stdout) == (1, "")
+    assert "These commands need bash." in done.stderr
