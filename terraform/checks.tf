@@ -46,7 +46,7 @@ resource "terraform_data" "inputs" {
     # A participant of a shared VPC cannot see its main route table. Comparing account IDs would need an STS call.
     precondition {
       condition     = length(local.client_routes) == 0 || length(compact([data.aws_vpc.this.main_route_table_id])) > 0
-      error_message = "This account cannot see the main route table of ${data.aws_vpc.this.id}, as in a shared VPC. Only the VPC's owner, account ${data.aws_vpc.this.owner_id}, can set its routes. Deploy the module there, or name no route tables: see \"Requirements\" in the module's README."
+      error_message = "This account cannot see the main route table of ${data.aws_vpc.this.id}. If the plan also reports an error of DescribeRouteTables, fix that first. Otherwise the VPC is probably shared. Only the VPC's owner, account ${data.aws_vpc.this.owner_id}, can set its routes. Deploy the module there, or name no route tables: see \"Requirements\" in the module's README."
     }
     precondition {
       condition     = length(distinct(values(local.external_ip_ids))) == length(local.external_ip_ids)

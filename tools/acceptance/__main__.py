@@ -136,7 +136,7 @@ def _show_ending(
 ) -> None:
     """Show what still exists, and the command that removes it."""
     if is_clean:
-        show(f"Nothing of {name} is left in account {account_id}, {account.region}.")
+        show(f"Nothing of {name} is left in account {account_id}, {account.region}. No other Region was searched.")
         return
     try:
         for line in cleanup.describe_leftovers(cleanup.find(account, name)):

@@ -75,8 +75,13 @@ def launch_error(params: Mapping[str, Any], response: AwsResponse) -> str:
     is_about_default_group = not params["security_group_ids"] and re.search("security[- ]group", message, re.IGNORECASE)
     if code == DRY_RUN_OK_CODE or is_about_default_group:
         return ""
-    hint = ". If a policy requires tags, set them in provision_tags." if code == UNAUTHORIZED_CODE else ""
-    return f"EC2 refuses to start {params['name']}: {code}: {message.rstrip('.') if hint else message}{hint}"
+    error = f"EC2 refuses to start {params['name']}: {code}: {message}"
+    if code != UNAUTHORIZED_CODE:
+        return error
+    error = f"{error.rstrip('.')}. If a policy requires tags, set them in provision_tags."
+    if params["public_address"]:
+        error += " If it denies ec2:AssociatePublicIpAddress, which this launch uses, ask for an exemption."
+    return error
 
 
 def launch_parameters(params: Mapping[str, Any]) -> dict[str, Any]:

@@ -40,17 +40,18 @@ def describe(cutover: Cutover, reassigned: Mapping[str, str], released: Collecti
 def _of_egress_ip(cutover: Cutover, name: str, reassigned: Mapping[str, str]) -> Iterator[str]:
     pair, address = cutover.pair, cutover.pair.elastic_ip(name)
     new = address.get("PublicIp") or "a new Elastic IP"
+    described = f"the public address {new}" if address.get("PublicIp") else new
     replaced = " and ".join(each["PublicIp"] for each in cutover.outgoing(name))
     if replaced:
         yield f"The clients' public address changes from {replaced} to {new}. {CONNECTIONS_BREAK}"
     for table in pair.tables_of(name) or ([""] if pair.wanted["network"] and not pair.route_table_ids else []):
         clients, target = f"The clients of {table or 'the private route table'}", cutover.target_of(table)
         if reassigned.get(table) == name:
-            yield f"{clients} move to {name}, and get the public address {new}. {CONNECTIONS_BREAK}"
+            yield f"{clients} move to {name}, and get {described}. {CONNECTIONS_BREAK}"
         elif table in cutover.tables:
             yield f"{clients} leave {target}, and {_address_change(cutover, target, new)}. {CONNECTIONS_BREAK}"
         elif leads_nowhere(target) and not pair.owner:
-            yield f"{clients} get internet access, with the public address {new}."
+            yield f"{clients} get internet access, with {described}."
     if name in cutover.incoming and (gateway := cutover.gateway_of(address)):
         yield f"{gateway['NatGatewayId']} is deleted. Its clients have no NAT until AWS has freed {new}."
 

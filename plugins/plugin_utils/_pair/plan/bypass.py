@@ -99,8 +99,8 @@ class Start:
         if found.uninspected_targets:
             self.warnings.append(
                 f"The cluster sends its traffic through {' and '.join(found.firewalls)}, but traffic through"
-                f" {' and '.join(found.uninspected_targets)} goes around that, so no firewall inspects it. To avoid"
-                " this, repeat the command with a subnet behind the firewall in bypass_subnet_ids."
+                f" {' and '.join(found.uninspected_targets)} goes around that, so no firewall inspects it. If the"
+                " cluster's path works, repeat the command with a subnet on that path in bypass_subnet_ids."
             )
         self._last_resort = found.last_resort
         self.lacks_gateway = False  # whether the run has failed because no gateway became available

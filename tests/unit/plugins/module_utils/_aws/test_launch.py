@@ -96,6 +96,8 @@ def test_a_host_that_is_there_is_left() -> None:
     [
         (refusal("DryRunOperation", status=412), {}, ""),
         (refusal("UnauthorizedOperation", "on resource: arn:aws:ec2:x:1:volume/*"), {}, "requires tags"),
+        (refusal("UnauthorizedOperation"), {"public_address": True}, "denies ec2:AssociatePublicIpAddress"),
+        (refusal("UnauthorizedOperation"), {"public_address": False}, r"provision_tags\.$"),
         (refusal("Unsupported", "t3.small is not supported in your Availability Zone"), {}, "refuses to start nat-a"),
         # The default group stands in for the pair's, which is yet to be made.
         (refusal("UnauthorizedOperation", "arn:aws:ec2:x:1:security-group/sg-0"), {"security_group_ids": []}, ""),
