@@ -166,7 +166,7 @@ variable "kms_key_id" {
 }
 
 variable "cloud_init" {
-  description = "Your own user data: a `#cloud-config` document or a script. It runs before the instance joins the cluster. A change replaces the instances one at a time."
+  description = "Your own user data: a `#cloud-config` document or a script. It runs before the instance joins the cluster. A change replaces the instances one at a time. So do other line endings: if a checkout of your file can have CRLF, pass `replace(file(PATH), \"\\r\\n\", \"\\n\")`."
   type        = string
   default     = ""
   nullable    = false

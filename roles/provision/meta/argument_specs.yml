@@ -55,7 +55,8 @@ argument_specs:
         default: {}
         description: >-
           A VPC to create for the cluster, instead of O(provision_vpc_id), O(provision_subnet_id) and O(provision_route_table_ids). All four keys are
-          needed.
+          needed. Each run points the public subnet's default route back to the internet gateway, also from a transit gateway, unless it leads to a working
+          firewall endpoint. It also moves its subnets back from any other route table.
         options:
           zone:
             type: str
