@@ -55,20 +55,20 @@ def uplink_warnings(start: Start, is_preview: bool) -> Iterator[str]:
     """Yield a warning for each gateway that is chosen or in use, and that may not reach the internet."""
     found = start.found
     used = _gateways(start.rerouting, found.clients.routes, is_preview)
-    doubts = {_name(each): found.doubt_about(each) for each in (*used.values(), *found.choice.gateways)}
-    way_out = _other_subnet(found, found.certain_subnet or "PUBLIC_SUBNET")
-    for name, doubt in doubts.items():
-        if doubt:
+    uplinks = {_name(each): found.unverified_uplink(each) for each in (*used.values(), *found.choice.gateways)}
+    way_out = _other_subnet(found, found.subnet_with_verified_uplink or "PUBLIC_SUBNET")
+    for name, uplink in uplinks.items():
+        if uplink:
             yield (
-                f"The route table of {name} {_describe_doubt(doubt)}. If the clients have no internet access, correct"
+                f"The route table of {name} {_describe_uplink(uplink)}. If the clients have no internet access, correct"
                 f" that table, or repeat the command with {way_out}"
             )
 
 
-def _describe_doubt(doubt: str) -> str:
-    if doubt == NARROW_ROUTES:
+def _describe_uplink(uplink: str) -> str:
+    if uplink == NARROW_ROUTES:
         return f"has no route for {DEFAULT_ROUTE_CIDR}, and sends only some networks to an internet gateway"
-    return f"sends {DEFAULT_ROUTE_CIDR} to {doubt}, and not to an internet gateway"
+    return f"sends {DEFAULT_ROUTE_CIDR} to {uplink}, and not to an internet gateway"
 
 
 def unrecorded_warnings(found: Bypass) -> list[str]:

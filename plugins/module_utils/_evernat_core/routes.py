@@ -105,10 +105,10 @@ def internet_route_problem(routes: Collection[AwsObject]) -> str:
     return f"sends {DEFAULT_ROUTE_CIDR} to {next_hop}{gone}, and not to an internet gateway"
 
 
-def internet_route_doubt(routes: Collection[AwsObject]) -> str:
-    """Return why a subnet that counts as public may not reach the internet, or an empty string.
+def unverified_uplink(routes: Collection[AwsObject]) -> str:
+    """Return the uplink of a subnet that counts as public but may not reach the internet, or an empty string.
 
-    That is NARROW_ROUTES, or a next hop such as a transit gateway or VPN. A firewall endpoint raises no doubt.
+    That is NARROW_ROUTES, or a next hop such as a transit gateway or VPN. A firewall endpoint counts as verified.
     """
     if next_hop := middlebox(routes):
         return "" if next_hop.startswith(FIREWALL_ID_PREFIX) else next_hop

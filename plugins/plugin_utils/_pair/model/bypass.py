@@ -155,9 +155,9 @@ class Bypass:
         targets = {route.target for route in self.clients.routes if self.clients.has_nat(route)}
         in_use = [each for each in usable if each["NatGatewayId"] in targets]
         if in_use:
-            own = [each for each in self._trusted(usable) if each in self.own_gateways]
-            return Choice([*(self._trusted(in_use) or in_use), *own], [])
-        preferred = self._default_choice(self._trusted(usable))
+            own = [each for each in self._with_accepted_uplink(usable) if each in self.own_gateways]
+            return Choice([*(self._with_accepted_uplink(in_use) or in_use), *own], [])
+        preferred = self._default_choice(self._with_accepted_uplink(usable))
         return preferred if any(preferred) else self._default_choice(usable)
 
     @property
@@ -165,11 +165,11 @@ class Bypass:
         """The gateways that may not reach the internet, for the case that no chosen one becomes available."""
         if self.request.names_targets:
             return []
-        trusted = self._trusted(self._usable_gateways)
+        accepted = self._with_accepted_uplink(self._usable_gateways)
         return [
             each
             for each in self._usable_gateways
-            if each not in trusted and each["State"] == gateways.AVAILABLE and not self._skips_firewall(each)
+            if each not in accepted and each["State"] == gateways.AVAILABLE and not self._skips_firewall(each)
         ]
 
     def _default_choice(self, usable: Sequence[AwsObject]) -> Choice:
@@ -213,7 +213,7 @@ class Bypass:
 
     @cached_property
     def _usable_subnets(self) -> list[str]:
-        """The subnets in which a gateway would work. The cluster's own come first, and other doubtful ones last."""
+        """The subnets in which a gateway would work. The cluster's own come first, and unverified uplinks last."""
         own = [each["SubnetId"] for each in self.clients.interfaces]
         usable = [
             each
@@ -222,7 +222,7 @@ class Bypass:
             if not self.clients.without_return_route(each)
             if each["SubnetId"] in own or not self._firewall_of(each)  # a client's middlebox may lead back to the NAT
         ]
-        usable.sort(key=lambda each: (each["SubnetId"] not in own, bool(self.doubt_about(each))))
+        usable.sort(key=lambda each: (each["SubnetId"] not in own, bool(self.unverified_uplink(each))))
         return [each["SubnetId"] for each in usable]
 
     @cached_property
@@ -290,21 +290,21 @@ class Bypass:
 
     # --- routes that may not lead to the internet
 
-    def doubt_about(self, place: AwsObject) -> str:
-        """Return the `internet_route_doubt` of a gateway, an ENI or a subnet."""
-        return routes.internet_route_doubt(self._routes_of(place))
+    def unverified_uplink(self, place: AwsObject) -> str:
+        """Return the uplink of a gateway, an ENI or a subnet if it may not reach the internet, or an empty string."""
+        return routes.unverified_uplink(self._routes_of(place))
 
-    def _trusted(self, candidates: Sequence[AwsObject]) -> list[AwsObject]:
+    def _with_accepted_uplink(self, candidates: Sequence[AwsObject]) -> list[AwsObject]:
         """Return the gateways that reach the internet directly, through a firewall, or as the cluster does."""
-        accepted = {"", *map(self.doubt_about, self.clients.interfaces)}
-        return [each for each in candidates if self.doubt_about(each) in accepted]
+        accepted = {"", *map(self.unverified_uplink, self.clients.interfaces)}
+        return [each for each in candidates if self.unverified_uplink(each) in accepted]
 
     @property
-    def certain_subnet(self) -> str:
-        """A subnet whose routes leave no doubt, if possible one with a gateway, or an empty string."""
+    def subnet_with_verified_uplink(self) -> str:
+        """A subnet that routes to the internet or a firewall, if possible one with a gateway, or an empty string."""
         with_gateway = [each["SubnetId"] for each in self._usable_gateways if each.get("SubnetId")]
         subnet_ids = (*with_gateway, *self._usable_subnets)
-        return next((each for each in subnet_ids if not self.doubt_about({"SubnetId": each})), "")
+        return next((each for each in subnet_ids if not self.unverified_uplink({"SubnetId": each})), "")
 
     def _routes_of(self, place: AwsObject) -> list[AwsObject]:
         return [*dependents.table_of_gateway(place, self.clients.tables).get("Routes", ())]
