@@ -158,11 +158,16 @@ class Bypass:
             own = [each for each in self._with_accepted_uplink(usable) if each in self.own_gateways]
             return Choice([*(self._with_accepted_uplink(in_use) or in_use), *own], [])
         preferred = self._default_choice(self._with_accepted_uplink(usable))
-        return preferred if any(preferred) else self._default_choice(usable)
+        if any(preferred):
+            return preferred
+        return self._default_choice(usable)  # no subnet can get a new gateway, so accept any uplink
 
     @property
     def last_resort(self) -> list[AwsObject]:
-        """The gateways that may not reach the internet, for the case that no chosen one becomes available."""
+        """The gateways that may not reach the internet, for the case that no chosen one becomes available.
+
+        If there is nothing else to choose, `choice` has such gateways from the start, including pending ones.
+        """
         if self.request.names_targets:
             return []
         accepted = self._with_accepted_uplink(self._usable_gateways)

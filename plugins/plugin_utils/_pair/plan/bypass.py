@@ -142,7 +142,7 @@ class Start:
         """Return an Elastic IP for each subnet, as far as the quota allows. The bypass's own addresses come first."""
         found = self.found
         addresses = self._free_addresses(subnet_ids)
-        refused = []  # because of the quota
+        over_quota = []
         for subnet in subnet_ids:  # one at a time, so that the first gets the last free address
             if subnet in addresses:
                 continue
@@ -150,26 +150,27 @@ class Start:
             if "refused" not in address:
                 addresses[subnet] = address
             elif address["code"] == elastic_ips.QUOTA_ERROR:
-                refused.append(subnet)
+                over_quota.append(subnet)
             else:
                 self.warnings.append(
                     f"No Elastic IP could be allocated for {subnet}: {address['refused'].rstrip('.')}."
                 )
-        if refused and not (addresses or found.choice.gateways):
-            addresses = yield from self._recycle_address(refused[0])
+        if over_quota and not (addresses or found.choice.gateways):
+            addresses = yield from self._recycle_address(over_quota[0])
         self.billed += [f"the Elastic IP {each.get('PublicIp')}" for each in addresses.values()]
 
-        refused = [each for each in refused if each not in addresses]
+        over_quota = [each for each in over_quota if each not in addresses]
         total = elastic_ips.count_against_quota(found.clients.addresses) + len(subnet_ids)
         raise_quota = f"request a higher quota with `{elastic_ips.quota_request(found.cluster.region, total)}`"
-        if refused and not (addresses or found.choice.gateways or self._last_resort):
+        if over_quota and not (addresses or found.choice.gateways or self._last_resort):
             raise Refused(
                 f"The account has reached its Elastic IP quota in {found.cluster.region}, and a NAT gateway needs one."
                 ' Release an address, move the egress IP to a gateway ("To NAT gateways" in docs/migration.md), or'
                 f" {raise_quota}."
             )
-        if refused:
-            self.warnings.append(f"The Elastic IP quota allows no gateway in {' and '.join(refused)}: {raise_quota}.")
+        if over_quota:
+            subnets = " and ".join(over_quota)
+            self.warnings.append(f"The Elastic IP quota allows no gateway in {subnets}: {raise_quota}.")
         return addresses
 
     def _allocate(self, subnet_id: str) -> Plan:
