@@ -19,8 +19,12 @@ CLUSTER=nat SUBNET=subnet-0123456789abcdef0 # a public subnet in a working AZ
       awk 'NF == 1 {table = $1} NF > 1 {print table, $1, $2, $3}' | sort -k 2,2
   }
   user_tags() { # the tags of the ENIs, which an organization may require, as JSON objects that each end with a comma
+    # Each line has a key and its whole tag. Skip the reserved keys, and print each other tag once.
     enis 'TagSet[].[to_string([Key]), to_string(@)]' |
-      awk -F '\t' '/^\["(Name"|aws:|evernat:)/ {next} NF == 2 {tags[$1] = $2} END {for (key in tags) print tags[key] ","}'
+      awk -F '\t' '
+        /^\["(Name"|aws:|evernat:)/ {next}
+        NF == 2 {tags[$1] = $2}
+        END {for (key in tags) print tags[key] ","}'
   }
 
   # Check the cluster and the subnet.

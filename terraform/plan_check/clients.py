@@ -43,8 +43,9 @@ def tables_of_vpc(plan: Plan, nat: Nat, tables: Sequence[Json]) -> list[Json]:
     related = {*_related_ids(plan, nat)}
     vpc_ids = {each.get("VpcId", "") for each in tables if related & _ids_in(each)}
     vpc_ids |= {place_of(plan, nat).vpc_id} - {""}
-    if not vpc_ids and _vpcs_of_state(plan) <= {each.get("VpcId") for each in tables}:
-        vpc_ids = _vpcs_of_state(plan)
+    possible_ids = _vpcs_of_state(plan)
+    if not vpc_ids and possible_ids <= {each.get("VpcId") for each in tables}:
+        vpc_ids = possible_ids
     return [each for each in tables if each.get("VpcId", "") in vpc_ids]
 
 

@@ -187,7 +187,8 @@ class Client:
             return {}
         end = time.monotonic() + timeout
         call = filtered_call("DescribeRouteTables", {"route-table-id": tables})
-        targets = routes.parse(all_pages(lambda each: self.ask(each, end - time.monotonic()), call), tables)
+        response = all_pages(lambda page_call: self.ask(page_call, end - time.monotonic()), call)
+        targets = routes.parse(response, tables)
         pending = cutover.pending()  # these are about to change
         self._last_known.set_targets({route: each for route, each in targets.items() if route.table not in pending})
         return targets
