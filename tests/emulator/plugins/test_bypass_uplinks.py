@@ -260,16 +260,22 @@ def test_a_regional_gateway_that_works_is_used(account: Gateways, monkeypatch, l
         assert (account.targets(), [*account.gateways()]) == ([gateway] * 3, [gateway])
 
 
-@pytest.mark.parametrize("fault", ["no route", "only IPv6", "blackhole"])
+@pytest.mark.parametrize("fault", ["no route", "only IPv6", "deleted gateway", "deleted firewall"])
 def test_a_regional_gateway_without_an_internet_route_gets_no_clients(account: Gateways, monkeypatch, fault) -> None:
     account.build("elastic_ip")
     gateway = regional_gateway(account, monkeypatch)
-    if fault == "blackhole":
+    if fault == "no route":
+        reroute(account, 2, {})
+    elif fault == "only IPv6":
+        reroute(account, 2, internet(account), "::/0")
+    elif fault == "deleted gateway":
         deleted = account.gateway(1)
         reroute(account, 2, {"NatGatewayId": deleted}, "0.0.0.0/0")
         account.delete_gateway(deleted)
     else:
-        reroute(account, 2, internet(account), *(["::/0"] if fault == "only IPv6" else []))
+        endpoint = firewall(account)
+        reroute(account, 2, endpoint, "0.0.0.0/0")
+        account.ec2.delete_vpc_endpoints(VpcEndpointIds=[endpoint["VpcEndpointId"]])
     assert "which is no working public NAT gateway" in account.refused_move(bypass_gateway_ids=gateway)
     assert_silent(account, 0)
     assert_silent(account, 0)

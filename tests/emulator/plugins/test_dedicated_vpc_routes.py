@@ -10,9 +10,9 @@ from lab.account import make_subnet
 from tests.support.snapshots.gateways import Gateways, account, aws
 from tests.support.snapshots.migration import DEFAULT
 from tests.support.snapshots.pairs import OF_SITE, own
+from tests.support.snapshots.single_az import NETWORK
 
 __all__ = ["account", "aws"]
-NETWORK = {"zone": "eu-west-1a", "cidr": "10.9.0.0/16", "public_cidr": "10.9.1.0/24", "private_cidrs": ["10.9.2.0/24"]}
 
 
 class PublicTable:
@@ -37,7 +37,7 @@ class PublicTable:
             self.ec2.create_route(RouteTableId=self.id, **DEFAULT, **target)
 
     def insert_firewall(self) -> str:
-        subnet_id, table_id = make_subnet(self.ec2, self.vpc_id, "10.9.9.0/24", "eu-west-1a")
+        subnet_id, table_id = make_subnet(self.ec2, self.vpc_id, "10.0.9.0/24", "eu-west-1a")
         self.ec2.create_route(RouteTableId=table_id, GatewayId=self.gateway, **DEFAULT)
         created = self.ec2.create_vpc_endpoint(
             VpcEndpointType="GatewayLoadBalancer", ServiceName="firewall", VpcId=self.vpc_id, SubnetIds=[subnet_id]
@@ -62,7 +62,8 @@ def table(account: Gateways, request: pytest.FixtureRequest) -> PublicTable:
 
 def test_a_route_to_a_firewall_stays(account: Gateways, table: PublicTable) -> None:
     endpoint = table.insert_firewall()
-    assert account.run("nat_pair", True, **OF_SITE)["steps"] == []
+    preview = account.run("nat_pair", True, **OF_SITE)
+    assert (preview["changed"], preview["steps"]) == (False, [])
     account.site()
     assert table.default_route() == (endpoint, "active")
 

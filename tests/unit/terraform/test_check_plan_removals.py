@@ -17,6 +17,7 @@ from tests.support.terraform.plans import (
     rerouted,
     route,
     table,
+    taking_over,
 )
 
 PEERING = {"cidr_block": "10.1.0.0/16", "vpc_peering_connection_id": "pcx-1"}
@@ -158,6 +159,14 @@ def test_the_state_alone_shows_a_route_to_another_eni(tmp_path, shown_by, instan
     }
     refusal = Workspace(tmp_path).refusal([ASSOCIATION, *state[shown_by]], "--state-only")
     assert ("i-7 would lose aws_eip_association.nat" in refusal, bool(refusal)) == (is_refused, is_refused)
+
+
+@pytest.mark.parametrize(("instance_id", "is_refused"), [("i-old", True), ("i-8", False)])
+def test_a_cluster_takes_no_address_while_an_inline_route_leads_to_another_eni(tmp_path, instance_id, is_refused):
+    inline = kept("aws_route_table.b", id="rtb-b", route=[{"cidr_block": DEFAULT, "network_interface_id": "eni-inner"}])
+    inner = kept("aws_network_interface.inner", id="eni-inner", attachment=[{"instance": instance_id}])
+    refusal = Workspace(tmp_path).refusal([*taking_over(), inline, inner], "--state-only")
+    assert ("i-old would lose 192.0.2.1" in refusal, bool(refusal)) == (is_refused, is_refused)
 
 
 def test_an_instance_may_lose_an_eni_that_has_no_route(tmp_path):
