@@ -11,8 +11,8 @@ from tests.support.e2e import unattended
 from tests.support.e2e.names import lab_name
 from tests.support.terraform.cluster import Clients, cluster_on_lab
 
-RELEASE = "b7f770dd"
-VERSION = "0.7.2"
+RELEASE = "04dfcc98"
+VERSION = "0.7.3"
 
 
 def assert_rolled_back(pair):

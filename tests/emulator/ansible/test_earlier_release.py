@@ -73,6 +73,7 @@ def test_only_what_is_meant_is_changed(sites: tuple[Site, Site], release: str, h
         "0a3eb19e": [],
         "231d6ad4": [],
         "b7f770dd": [],
+        "04dfcc98": [],
     }
     assert sorted(new.writes(mark)) == meant[release]
     mark = new.aws.calls.mark()
