@@ -7,7 +7,7 @@
 # tests/gates.sh sanity   ansible-test sanity, on every available Python
 # tests/gates.sh units    ansible-test units; with --subset ci, only the tests of modules and module_utils
 # tests/gates.sh cores    version-dependent sanity and unit tests, and playbooks against the emulator, for the oldest and the newest supported
-#                         ansible-core; with --subset all, for each one
+#                         ansible-core; with --subset all, for each one; with --subset ci, only the snapshots, for the newest
 #
 # ansible-test and ansible-lint require the path ansible_collections/NAMESPACE/NAME, so they run on a copy of the shipped files
 # (plus the unit tests for ansible-test), next to amazon.aws. Each gate has its own HOME, which caches ansible-test's virtualenvs.
@@ -184,26 +184,48 @@ pythons_of() {
   esac
 }
 
+own_core() { "$VENV/bin/python" -c 'import ansible.release; print(ansible.release.__version__.rpartition(".")[0])'; }
+
+# Print the path of the newest installed Python that an ansible-core series supports, or fail.
+python_for() {
+  local version
+  for version in $(pythons_of "$1"); do
+    if "python$version" -c 'import ensurepip' 2>/dev/null; then command -v "python$version"; return; fi
+  done
+  return 1
+}
+
+# The snapshots' helpers use ansible-core's internals. Debian 12's Python is too old for the newest, which Debian 13's selects.
+snapshots_with_newest_core() {
+  local newest=${CORES##* } version python
+  [ "$newest" != "$(own_core)" ] || { echo "the suite snapshots runs with ansible-core $newest" && return; }
+  version=$(pythons_of "$newest" | awk '{ print $NF }')
+  if ! python=$(find_pythons "$HOME" && python_for "$newest"); then
+    command -v micromamba >/dev/null || die "ansible-core $newest needs Python $version or later. Install it, or micromamba."
+    python=$EVERNAT_CACHE/python-$version/bin/python
+    make_once "$EVERNAT_CACHE/python-$version" "Python $version" micromamba create -y -q -p "$EVERNAT_CACHE/python-$version" -c conda-forge "python=$version"
+  fi
+  ANSIBLE_CORE=$newest PYTHON=$python tests/run snapshots
+}
+
 # Each version has its own virtualenv. The oldest also uses the oldest amazon.aws that galaxy.yml allows.
 gate_cores() {
   local line python own missing=()
-  own=$("$VENV/bin/python" -c 'import ansible.release; print(ansible.release.__version__.rpartition(".")[0])')
+  [ "$subset" != ci ] || { snapshots_with_newest_core; return; }
+  own=$(own_core)
   find_pythons "$HOME"
   make_tree "${UNIT_TESTS[@]}"
   for line in $CORES; do
     [ "$line" != "$own" ] || continue
     [ "$subset" = all ] || [ "$line" = "${CORES%% *}" ] || [ "$line" = "${CORES##* }" ] || continue
-    for python in $(pythons_of "$line") none; do
-      if command -v "python$python" >/dev/null && "python$python" -c 'import ensurepip' 2>/dev/null; then break; fi
-    done
-    if [ "$python" = none ]; then missing+=("$line"); continue; fi
-    printf '\nansible-core %s on Python %s\n' "$line" "$python"
+    python=$(python_for "$line") || { missing+=("$line"); continue; }
+    printf '\nansible-core %s on %s\n' "$line" "$("$python" -V)"
     (
       [ "$line" != "${CORES%% *}" ] || ANSIBLE_BUNDLE=$OLDEST_BUNDLE
-      ANSIBLE_CORE=$line PYTHON=$(command -v "python$python") bootstrap tests
+      ANSIBLE_CORE=$line PYTHON=$python bootstrap tests
       ln -sfn "$VENV/collections/ansible_collections/amazon" "$tree/ansible_collections/amazon"
       put_get_pip && ansible-test sanity --color no "${SANITY_OF_CORE[@]}" &&
-        ansible_test_units "$python" "$UNITS_OF_CORE" &&
+        ansible_test_units "$(this_python)" "$UNITS_OF_CORE" &&
         cd "$EVERNAT_ROOT" && "$VENV/bin/python" -m pytest -q -p no:cacheprovider "${USES_AMAZON[@]}"
     ) || return
   done
@@ -212,8 +234,8 @@ gate_cores() {
 
 case "$*" in
   lint | docs) bootstrap tools ;;
-  sanity | units | "units --subset ci" | cores | "cores --subset all") bootstrap tests ;;
-  *) die "usage: tests/gates.sh lint | docs | sanity | units [--subset ci] | cores [--subset all]" ;;
+  sanity | units | "units --subset ci" | cores | "cores --subset all" | "cores --subset ci") bootstrap tests ;;
+  *) die "usage: tests/gates.sh lint | docs | sanity | units [--subset ci] | cores [--subset all | --subset ci]" ;;
 esac
 gate=$1 subset=${3:-} failed=()
 "gate_$gate"
