@@ -158,9 +158,8 @@ def parse(monitor: str, cib: str, service: Service = FLOATING_ENI, own_name: str
     cluster.has_alert_agent = config.find("./configuration/alerts/alert[@id='evernat']") is not None
     _read_operations(cluster, config)
     # Read the bans from crm_mon, because the CIB also contains expired ones.
-    ours = tuple(f"{service.resource}-{rule}" for rule in EVERNAT_CONSTRAINT_NAMES)
     for ban in status.iterfind(f"./bans/ban[@resource='{service.resource}']"):
-        if not ban.get("id", "").startswith(ours):
+        if not is_own_constraint(ban.get("id", ""), service.resource):
             cluster.banned.setdefault(ban.get("node", ""), ban.get("id", ""))
     rules = {rule.get("id", ""): rule for rule in config.iterfind(f".//rsc_location[@rsc='{service.resource}']")}
     cluster.preferred = [rule.get("node", "") for name, rule in rules.items() if name.startswith(PREFER_ID_PREFIX)]
@@ -170,6 +169,11 @@ def parse(monitor: str, cib: str, service: Service = FLOATING_ENI, own_name: str
     delays = config.iterfind(f".//primitive[@id='{service.watcher}']//nvpair[@name='home_after']")
     cluster.home_after = max((number(each.get("value", "")) or 0 for each in delays), default=0)  # the standby's is 0
     return cluster
+
+
+def is_own_constraint(name: str, resource: str) -> bool:
+    """Return whether the ID of a resource's constraint or rule is evernat's, and not an operator's."""
+    return name.startswith(tuple(f"{resource}-{rule}" for rule in EVERNAT_CONSTRAINT_NAMES))
 
 
 def lost_links(output: str) -> list[str]:

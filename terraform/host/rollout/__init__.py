@@ -17,7 +17,7 @@ From the configuration and the reports of all instances, each one decides on its
 
 Pure modules: `model` (data), `layout` (order and addresses of the nodes), `clients` and `nat64` (who is served),
 `launch` (when an instance is outdated), `cutover` (which addresses and routes move), `decisions` (the next step),
-`rounds` (the loop's other decisions) and `readiness` (when a wait is over).
+`bans` (an operator's Pacemaker bans), `rounds` (the loop's other decisions) and `readiness` (when a wait is over).
 I/O: `store` (the bucket), `cloud` (other AWS APIs), `vpc_cache`, `node` (this machine), `packages` (apt), `waits`,
 `reporter`, `membership`, `cutover_tracker` and `route_repair`.
 `steps` carries a decision out, and `loop` joins everything.

@@ -73,6 +73,10 @@ class ClusterView:
         active = {name for name, report in self.reports.items() if report.role == ACTIVE}
         return sorted(layout.names(self.target.layout), key=lambda name: name in active)
 
+    def next_to_replace(self) -> str:
+        """Return the first outdated instance, or an empty string."""
+        return next((name for name in self.in_order() if name in self.reports and self.reports[name].outdated), "")
+
 
 def is_rejected(desired: Config, failure: Failure, wait: WaitCondition | None) -> bool:
     """Return whether the desired revision has failed. Another `terraform apply` is another attempt."""
@@ -159,7 +163,7 @@ def _replace(view: ClusterView) -> Decision:
     behind = view.behind(APPLIED, view.peers)
     if behind:
         return _wait_for(behind, "to apply the change")
-    first = next(name for name in view.in_order() if view.reports[name].outdated)
+    first = view.next_to_replace()
     if first != view.host:
         return _wait_for([first], "to be replaced first")
     unready = [name for name in view.peers if not readiness.is_in_service(name, view.reports[name], view.own.status)]

@@ -15,8 +15,9 @@ from urllib.error import HTTPError
 
 from bucket import AnyAddressConnection, metadata, unpack
 
+from evernat.pacemaker.commands import CRM_MON_COMMAND
 from evernat.replication import markers
-from rollout import clients, launch
+from rollout import bans, clients, launch
 from rollout.commands import CommandError, output_of, run
 from rollout.model import Config, Json, Layout, Report, Target, dump, load, short_hash
 from rollout.store import Store
@@ -227,6 +228,9 @@ class Node:
         with contextlib.suppress(ValueError):
             return dict(json.loads(output_of(EVERNAT_COMMAND, "status", "--json")))
         return {}
+
+    def read_bans(self) -> list[bans.Ban]:
+        return bans.parse(output_of(*CRM_MON_COMMAND))
 
     def has_all_connections(self, status: Json, nodes: Layout) -> bool:
         """Return whether the replica of each neighbor's connections is complete. `evernat status` allows it 10 s."""

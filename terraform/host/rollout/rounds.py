@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from rollout import clients, decisions, layout, nat64, readiness
+from rollout.bans import Ban
 from rollout.decisions import MAX_ATTEMPTS, ClusterView, Decision, Step
 from rollout.model import APPLIED, IN_SERVICE, PENDING_WAIT, Config, Failure, LastGood, Report, Target, WaitCondition
 
@@ -63,11 +64,16 @@ def only_waits_for_peers(view: ClusterView) -> bool:
     return is_peer_busy and view.own.lifecycle == IN_SERVICE
 
 
-def failure_to_signal(host: str, attempt: Attempt, rejection: Failure | None) -> str:
-    """Return the reason with which a waiting `terraform apply` fails, or an empty string."""
+def failure_to_signal(host: str, attempt: Attempt, rejection: Failure | None, blocking_bans: list[Ban]) -> str:
+    """Return the reason with which a waiting `terraform apply` fails, or an empty string.
+
+    Only the banned instance reports a ban, because its peers may not know yet that it is about to be replaced.
+    """
     if rejection:
         return f"{rejection.host}: {rejection.reason}"
-    return f"{host}: {attempt.last_error}" if attempt.has_failed else ""
+    if attempt.has_failed:
+        return f"{host}: {attempt.last_error}"
+    return " ".join(ban.explain() for ban in blocking_bans if ban.host == host)
 
 
 def new_last_good(view: ClusterView, desired: Config) -> LastGood | None:

@@ -99,8 +99,11 @@ class Steps:
         # Until the cluster knows a newly routed table, a failover would not move it. So that change is kept short.
         is_same_revision = bool(self._report.digest) and self._report.applied == target.config.revision
         only_tables = is_same_revision and self._node.differs_only_in_route_tables(target)
+        options = ["--tags", "cluster"] if only_tables else ["--skip-tags", "verify"]
+        if not self._report.layout:
+            options += ["--extra-vars", "__cluster_is_replacement=true"]
         self._begin_change()
-        self._node.configure(target, *(("--tags", "cluster") if only_tables else ("--skip-tags", "verify")))
+        self._node.configure(target, *options)
 
     def _check(self, target: Target) -> None:
         self._node.configure(target, "--tags", "check")

@@ -81,6 +81,11 @@ class WaitConditions:
         self._seen.save(set())
 
     @property
+    def is_open(self) -> bool:
+        """Whether `terraform apply` is waiting."""
+        return any(each and each.is_open for each in (self.instances, self.routes))
+
+    @property
     def is_over(self) -> bool:
         """Whether nothing is left to signal: waiting is disabled, the first wait has failed, or both have ended."""
         if not self._timeout or self.has_receipt or (self.instances and self.instances.has_failed):

@@ -132,6 +132,22 @@ def test_it_refuses_while_the_other_host_is_banned_by_hand(pair: PairUnderTest, 
 
 
 @BOTH
+def test_site_keeps_a_ban_until_it_is_cleared(pair: PairUnderTest) -> None:
+    standby = pair.standby
+    clear = ("crm_resource", "--resource", pair.resource, "--clear")
+    pair.run(standby, "crm_resource", "--resource", pair.resource, "--ban", "--node", pair.name(standby))
+    before = constraints(pair)
+    try:
+        run = pair.playbook("site", check=False)
+        assert run.rc != 0
+        assert " ".join(clear) in run.output
+        assert constraints(pair) == before
+    finally:
+        pair.run(standby, *clear)
+    assert pair.playbook("site").changed == 0
+
+
+@BOTH
 def test_it_refuses_while_the_other_host_is_not_fit(pair: PairUnderTest) -> None:
     """A host that cannot reach EC2 could not take the interface. The holder alone passes the verification."""
     standby = pair.standby

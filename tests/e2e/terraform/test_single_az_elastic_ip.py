@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from lab.vpc.fabric import OPERATOR_ADDRESS
@@ -90,6 +92,29 @@ def test_apply_admits_the_new_block_to_the_security_group_and_loses_no_packet(cl
     cluster.wait_until("the warning has cleared", lambda: not is_reported())
     [record] = clients.stop().values()
     assert cluster.identity() == before
+    assert (record.died(), record.outages) == ([], ())
+
+
+def test_a_ban_fails_an_apply_until_it_is_cleared_and_ends_with_its_instance(cluster, clients):
+    active = cluster.instances()[cluster.status("nat-a")["services"][0]["holder"]]
+    [(name, standby)] = [each for each in cluster.instances().items() if each[1] != active]
+    ban = ("crm_resource", "--resource", "eip-nat-a", "--ban", "--node", name)
+
+    def is_banned():
+        return "cli-ban-" in cluster.run(active, "cibadmin", "--query", "--scope", "constraints")
+
+    cluster.run(active, *ban)
+    cluster.set(settings={"cluster_stickiness": 2000})
+    output = " ".join(cluster.tofu("apply", "-auto-approve", "-no-color", codes=(1,)).split())
+    assert is_banned()
+    cluster.run(active, *re.findall(r"Run `sudo (crm_resource [^`]*--clear[^`]*)`", output)[0].split())
+    cluster.apply()
+
+    cluster.run(active, *ban)
+    cluster.lab.ec2.terminate_instances(InstanceIds=[standby])
+    cluster.wait_in_service(without=[standby])
+    assert not is_banned()
+    [record] = clients.stop().values()
     assert (record.died(), record.outages) == ([], ())
 
 

@@ -24,6 +24,7 @@ from xml.etree import ElementTree
 import pytest
 from bucket import Answer
 from rollout import (
+    bans,
     clients,
     cloud,
     launch,
@@ -82,6 +83,7 @@ class World:
         self.subnets: dict[str, str] = {}  # the route table of each CIDR block, or "" for the main table
         self.main_table = ""
         self.problems: list[str] = []  # their kinds, as `evernat status` reports them
+        self.bans: list[bans.Ban] = []
         self.maintained: list[str] = []  # the resources in maintenance mode
         self.clients: list[str] = []  # of nat-a, in the last run of the playbook
         self.stacks: dict[str, tuple[str, float]] = {}  # by name, which is also the ID
@@ -327,14 +329,20 @@ class Machine(node.Node):
     def vpc_cidrs(self, family: str = "ipv4") -> list[str]:
         return self._world.cidrs if family == "ipv4" else self._world.ipv6_cidrs
 
-    def configure(self, target: model.Target, *_options: str) -> None:
+    def configure(self, target: model.Target, *options: str) -> None:
         self._store.authkey()
+        if "__cluster_is_replacement=true" in options:
+            self._world.bans = [ban for ban in self._world.bans if ban.host != self._host]
         self._world.clients = target.variables["cluster_nodes"][0]["client_cidrs"]
         self._world.ipv6_clients = target.variables["cluster_nodes"][0].get("client_ipv6_cidrs", [])
         self._world.pending_at_configure.append(cutover.pending())
 
+    def read_bans(self) -> list[bans.Ban]:
+        return self._world.bans
+
     def status(self) -> model.Json:
-        hosts = [{"name": name, "online": True, "ready": True, "serves": True} for name in HOSTS]
+        banned = [ban.host for ban in self._world.bans if any(home in ban.resource for home in HOSTS)]
+        hosts = [{"name": name, "online": True, "ready": name not in banned, "serves": True} for name in HOSTS]
         services = [{"name": name, "holder": name} for name in self._world.homes]
         problems = [dict.fromkeys(("kind", "level", "text", "remedy", "host"), each) for each in self._world.problems]
         status = {"served": True, "hosts": hosts, "services": services, "troubles": problems}

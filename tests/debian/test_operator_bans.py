@@ -1,0 +1,165 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test which of an operator's constraints the role's CIB script keeps, with Debian's Pacemaker tools on a file."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+
+from lab import ROOT
+from tests.support.import_paths import amazon_aws
+
+PLAYBOOK = """
+- hosts: nat-b
+  connection: local
+  gather_facts: false
+  tasks:
+    - evernat.aws.nat_pair_parts:
+      register: node
+    - ansible.builtin.add_host: "{{ node.variables | combine({'name': inventory_hostname}) }}"
+    - ansible.builtin.include_role: {name: evernat.aws.cluster, tasks_from: check_settings, public: true}
+    - ansible.builtin.template: {src: cib.sh.j2, dest: "{{ playbook_dir }}/cib.sh", mode: "0644"}
+"""
+EMPTY_CIB = """<cib crm_feature_set="3.15.0" validate-with="pacemaker-3.8" admin_epoch="0" epoch="0" num_updates="0">
+<configuration><crm_config/><nodes>
+<node id="1" uname="nat-a"/><node id="2" uname="nat-b"/><node id="3" uname="nat-c"/>
+</nodes><resources/><constraints/></configuration><status/></cib>"""
+LIFETIME = ("--lifetime", "PT1H")
+
+
+def node(number: int, name: str) -> dict:
+    return {
+        "name": name,
+        "address": f"10.0.{number}.11",
+        "interface_id": f"eni-0123456789abcdef{number}",
+        "mac_address": f"06:00:00:00:00:0{number}",
+        "private_ips": [f"10.0.{number}.100", f"10.0.{number}.101"],
+        "subnet_cidr": f"10.0.{number}.0/24",
+        "public_ip": f"203.0.113.{number}",
+        "allocation_id": f"eipalloc-0123456789abcdef{number}",
+        "route_table_ids": [f"rtb-0123456789abcdef{number}"],
+        "client_cidrs": [f"10.0.10{number}.0/24"],
+    }
+
+
+def render(folder: Path, names: list[str], *options: str) -> str:
+    """Return the script that nat-b would run, with its temporary files in the folder."""
+    nodes = [node(number, name) for number, name in enumerate(names, 1)]
+    variables = {"cluster_name": "nat", "cluster_region": "eu-west-1", "cluster_nodes": nodes}
+    hosts = {name: {"ansible_python_interpreter": sys.executable} for name in names}
+    (folder / "hosts.json").write_text(json.dumps({"evernat_hosts": {"hosts": hosts, "vars": variables}}))
+    (folder / "play.yml").write_text(PLAYBOOK)
+    (folder / "templates").symlink_to(ROOT / "roles/cluster/templates")
+    (folder / "ansible_collections/evernat").mkdir(parents=True)
+    (folder / "ansible_collections/evernat/aws").symlink_to(ROOT)
+    (folder / "ansible_collections/amazon").symlink_to(amazon_aws().parent)
+    done = subprocess.run(
+        ["ansible-playbook", "-i", "hosts.json", *options, "play.yml"],
+        cwd=folder,
+        env={**os.environ, "ANSIBLE_COLLECTIONS_PATH": str(folder)},
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=300,
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    return (folder / "cib.sh").read_text().replace("/run/evernat-cib", f"{folder}/cib")
+
+
+@pytest.fixture(scope="module")
+def scripts(tmp_path_factory):
+    three = ["nat-a", "nat-b", "nat-c"]
+    return {
+        "three nodes": render(tmp_path_factory.mktemp("three"), three),
+        "two nodes": render(tmp_path_factory.mktemp("two"), three[:2]),
+        "a new nat-b": render(tmp_path_factory.mktemp("new"), three, "-e", "__cluster_is_replacement=true"),
+    }
+
+
+class Cib:
+    """The configuration of a cluster with three nodes, in a file."""
+
+    def __init__(self, environment: dict[str, str], file: Path, scripts: dict[str, str]) -> None:
+        self._environment = {**environment, "CIB_file": str(file)}
+        self._file = file
+        self._scripts = scripts
+        file.write_text(EMPTY_CIB)
+        self.configure("three nodes")
+
+    def run(self, *argv: str, text: str = "", codes: tuple[int, ...] = (0,)) -> str:
+        done = subprocess.run(argv, input=text, env=self._environment, capture_output=True, text=True, timeout=60)
+        assert done.returncode in codes, done.stderr
+        return done.stdout
+
+    def configure(self, script: str) -> bool:
+        """Return whether the script changed the CIB."""
+        patch = self.run("sh", "-c", self._scripts[script], codes=(0, 1))
+        if patch:
+            self.run("cibadmin", "--patch", "--xml-pipe", text=patch)
+        return bool(patch)
+
+    def ban(self, resource: str, host: str, *options: str) -> None:
+        self.run("crm_resource", "--resource", resource, "--ban", "--node", host, *options)
+
+    def add(self, name: str, attributes: str) -> None:
+        xml = f'<rsc_location id="{name}" {attributes}/>'
+        self.run("cibadmin", "--create", "--scope", "constraints", "--xml-text", xml)
+
+    def constraints(self, *prefixes: str) -> list[str]:
+        names = [each.attrib["id"] for each in ElementTree.parse(self._file).iterfind(".//rsc_location")]
+        return [name for name in names if name.startswith(prefixes)]
+
+
+@pytest.fixture
+def cib(host, tmp_path, scripts):
+    return Cib(host[1], tmp_path / "cib.xml", scripts)
+
+
+def test_bans_stay_and_are_no_change(cib):
+    cib.ban("eip-nat-a", "nat-b")
+    cib.ban("eip-nat-c", "nat-a", *LIFETIME)
+    cib.ban("watch-nat-b-clone", "nat-c")
+    cib.add("my-own", 'rsc="eip-nat-b" node="nat-c" score="-INFINITY"')
+    before = cib.constraints("cli-", "my-")
+
+    assert not cib.configure("three nodes")
+    assert len(before) == 4
+    assert cib.constraints("cli-", "my-") == before
+
+
+def test_preferences_are_removed_beside_a_ban(cib):
+    cib.run("crm_resource", "--resource", "eip-nat-b", "--move", "--node", "nat-c")
+    cib.ban("eip-nat-a", "nat-b")
+    cib.add("my-own", 'rsc="eip-nat-b" node="nat-b" score="50"')
+    assert "cli-prefer-eip-nat-b" in cib.constraints("cli-")
+
+    assert cib.configure("three nodes")
+    assert cib.constraints("cli-", "my-") == ["cli-ban-eip-nat-a-on-nat-b"]
+    assert not cib.configure("three nodes")
+
+
+@pytest.mark.parametrize("options", [(), LIFETIME], ids=["lasting", "with a lifetime"])
+def test_a_ban_ends_with_its_resource_or_its_node(cib, options):
+    cib.ban("eip-nat-c", "nat-a", *options)
+    cib.ban("eip-nat-b", "nat-c", *options)
+    cib.ban("eip-nat-a", "nat-b", *options)
+
+    assert cib.configure("two nodes")
+    assert cib.constraints("cli-") == ["cli-ban-eip-nat-a-on-nat-b"]
+    assert not [name for name in cib.constraints("") if "strange" in name], "the role's own bans are outdated"
+
+
+@pytest.mark.parametrize("options", [(), LIFETIME], ids=["lasting", "with a lifetime"])
+def test_a_new_instance_ends_only_the_bans_of_its_node(cib, options):
+    cib.ban("eip-nat-a", "nat-b", *options)
+    cib.ban("eip-nat-b", "nat-c", *options)
+
+    assert cib.configure("a new nat-b")
+    assert cib.constraints("cli-") == ["cli-ban-eip-nat-b-on-nat-c"]
