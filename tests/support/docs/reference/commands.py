@@ -5,10 +5,14 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 import sys
 
 from lab import ROOT
+
+# Before Python 3.13, argparse starts a new line for a group of options that does not fit. Later versions split it.
+SPLIT_GROUP = re.compile(r" (\[[^][\n]* \|)(\n +)")
 
 
 def usage(*arguments: str) -> str:
@@ -16,4 +20,5 @@ def usage(*arguments: str) -> str:
     environment = {**os.environ, "COLUMNS": "110", "NO_COLOR": "1", "PYTHONPATH": str(ROOT / "plugins/module_utils")}
     argv = [sys.executable, "-B", *arguments, "--help"]
     text = subprocess.check_output(argv, cwd=ROOT, env=environment, text=True, timeout=120)
+    text = SPLIT_GROUP.sub(r"\2\1 ", text)
     return f"```text\n{text}```"
