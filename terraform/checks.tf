@@ -95,6 +95,19 @@ resource "terraform_data" "inputs" {
         index < 20 ? "settings.${problem}" : "settings.router_egress has ${length(local.egress_problems) - index} more problems." if index <= 20
       ])
     }
+    # The next three never stop a hand-over, which may be urgent and leaves the settings as they are.
+    precondition {
+      condition     = var.hand_over || length(local.egress_widenings) == 0
+      error_message = join("\n", [for index, problem in local.egress_widenings : "settings.${problem}" if index < 20])
+    }
+    precondition {
+      condition     = var.hand_over || local.egress_mode != "enforce" || length(local.unaccepted_routes) == 0
+      error_message = "${local.unaccepted_routes_text} If Terraform manages the route, this error also stops the plan that deletes it: remove it from your configuration, and first run `terraform apply -target=ADDRESS` with the address of that route."
+    }
+    precondition {
+      condition     = var.hand_over || !local.exposes_webhook_secret
+      error_message = "settings.monitoring_webhook begins with http:// and has a public name or address, so anyone on the network path could read its token or password. Use https://, or the server's private IP address."
+    }
     precondition {
       condition     = length(local.conntrack_problems) == 0
       error_message = join("\n", [for problem in local.conntrack_problems : "settings.${problem}"])

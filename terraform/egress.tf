@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
-# Validation of settings.router_egress, so that a bad allow list fails the plan. checks.tf reports local.egress_problems.
+# Validation of settings.router_egress, so that a bad allow list fails the plan. checks.tf reports local.egress_problems and local.egress_widenings.
 # The instances parse the list with plugins/plugin_utils/_egress/, and tests/emulator/terraform/test_egress_input.py compares both.
 # Only the instances check the encoded length of an international name.
 
@@ -16,7 +16,7 @@ locals {
   egress_groups = try({ for name in keys(local.egress.groups) : name => local.egress.groups[name] if local.egress.groups[name] != null }, {})
 
   egress_maps = concat(
-    [{ path = "router_egress", value = local.egress_value, keys = ["mode", "verify", "allow", "groups"] }],
+    [{ path = "router_egress", value = local.egress_value, keys = ["mode", "verify", "allow", "groups", "ipv6"] }],
     [for name, group in local.egress_groups : { path = "router_egress.groups.${name}", value = group, keys = ["clients", "allow"] }],
   )
   egress_lists = flatten([
@@ -35,7 +35,7 @@ locals {
   egress_value_problems = compact(flatten([
     length(local.egress) > 0 && !can(local.egress.mode) ? "router_egress.mode is missing. Set it to monitor, enforce or off." : "",
     [
-      for key, choices in { mode = ["off", "monitor", "enforce"], verify = ["certificate", "dns"] } :
+      for key, choices in { mode = ["off", "monitor", "enforce"], verify = ["certificate", "dns"], ipv6 = ["unfiltered"] } :
       "router_egress.${key} is ${jsonencode(local.egress[key])}. Use one of: ${join(", ", choices)}."
       # YAML reads an unquoted `off` as false.
       if try(!contains(choices, local.egress[key]) && [key, local.egress[key]] != ["mode", false], false)
@@ -159,12 +159,19 @@ locals {
   egress_nameless_ports = [21, 22, 23, 25, 110, 143, 389, 587, 873, 1433, 1521, 2525, 2587, 3306, 3389, 5222, 5432, 5439, 5672, 9418]
   egress_udp_ports      = [53, 123, 500, 4500, 51820]
 
+  # The filter cannot see a path, query or fragment. In enforce mode, that is an error.
+  egress_has_path     = [for entry in local.egress_fields : entry.is_url && can(regex("^([a-z]+://)?[^/?#]*[^/?#:](/[^ ]|[?#])", entry.text))]
+  egress_ignored_path = "is read only up to its host and port, so it allows every path there. Remove the rest, and use one entry per port or network"
+  egress_widenings = [
+    for index, subject in local.egress_subjects : "${subject} ${local.egress_ignored_path}."
+    if local.egress_mode == "enforce" && local.egress_has_path[index] && length(local.egress_errors[index]) == 0
+  ]
+
   egress_doubts = [
-    for entry in local.egress_fields : entry.is_client ? [] : compact(flatten([
+    for index, entry in local.egress_fields : entry.is_client ? [] : compact(flatten([
       entry.network == "" && can(regex("^([^.]*|-.*|[0-9]+(\\.[0-9x]+){3})$", trimsuffix(entry.host, "."))) ?
       "is read as a host name. Use a full domain name, or a network such as 192.0.2.0/24 udp/123" : "",
-      entry.is_url && can(regex("^([a-z]+://)?[^/?#]*[^/?#:](/[^ ]|[?#])", entry.text)) ?
-      "is read only up to its host and port. Remove the rest, and use one entry per port or network" : "",
+      local.egress_has_path[index] ? local.egress_ignored_path : "",
       [for port in distinct(entry.ports) : [
         contains(local.egress_udp_ports, port) ? "allows only TCP. For UDP, replace :${port} with a space and udp/${port}" : "",
         contains(local.egress_nameless_ports, port) && entry.network == "" ?
@@ -175,7 +182,10 @@ locals {
   ]
   egress_mode = try(tostring(local.egress.mode), "off")
   egress_warnings = length(local.egress_problems) > 0 || !contains(["monitor", "enforce"], local.egress_mode) ? [] : concat(
-    [for index, doubts in local.egress_doubts : "${local.egress_subjects[index]} ${doubts[0]}." if length(doubts) > 0],
+    [
+      for index, doubts in local.egress_doubts : "${local.egress_subjects[index]} ${doubts[0]}."
+      if length(doubts) > 0 && !(local.egress_mode == "enforce" && local.egress_has_path[index])
+    ],
     local.egress_mode == "enforce" && local.egress_entry_count == 0 ? ["router_egress enforces an empty list, which blocks all clients. Add entries to allow."] : [],
   )
 }

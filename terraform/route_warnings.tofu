@@ -34,9 +34,10 @@ check "route_table_azs" {
   }
 }
 
+# In enforce mode, checks.tf refuses these routes.
 check "unfiltered_routes" {
   assert {
-    condition     = local.is_first_plan ? true : length(local.unfiltered_tables) == 0
-    error_message = "${join(" and ", local.unfiltered_tables)} has a route for ::/0, so its clients reach IPv6 servers without the egress filter. Delete that route if all their traffic must be filtered."
+    condition     = local.is_first_plan ? true : local.egress_mode != "monitor" || length(local.unaccepted_routes) == 0
+    error_message = local.unaccepted_routes_text
   }
 }

@@ -39,7 +39,8 @@ argument_specs:
         no_log: true
         default: ""
         description: >-
-          Secret for the webhook. It is sent in the header C(Authorization), as a C(Bearer) token. With it, the URL must begin with C(https://).
+          Secret for the webhook. It is sent in the header C(Authorization), as a C(Bearer) token. With a token or password, the URL must begin with
+          C(https://), unless the server has a private address or name.
       monitoring_topic_arn:
         type: str
         default: ""

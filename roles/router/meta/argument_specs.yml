@@ -125,6 +125,7 @@ argument_specs:
           - C(allow) lists the destinations of all clients, such as V(example.com), V(*.example.com:8443), V(github.com tcp/22) or V(192.0.2.0/24 tcp/22).
           - C(groups) maps a name to C(clients), a list of IPv4 or IPv6 CIDRs, and C(allow), their additional destinations.
           - C(verify) is V(certificate) (default) to accept a name's address by DNS or by the server's certificate, or V(dns) for DNS only.
+          - Enforce mode is refused beside a route that takes IPv6 around the filter, such as C(::/0). Set C(ipv6) to V(unfiltered) to accept that.
       router_table:
         type: int
         default: 100

@@ -193,7 +193,8 @@ def test_a_primary_eni_keeps_its_ipv6_configuration(cluster: Cluster) -> None:
 def test_an_enforced_list_applies_to_ipv6_clients(cluster: Cluster) -> None:
     subnet = cluster.zone.ipv6
     groups = {"ipv6": {"clients": [subnet.cidr], "allow": [OF_GROUP]}}
-    apply(cluster, BOTH, router_egress={"mode": "enforce", "allow": [LISTED, "192.0.2.0/24"], "groups": groups})
+    egress = {"mode": "enforce", "ipv6": "unfiltered", "allow": [LISTED, "192.0.2.0/24"], "groups": groups}
+    apply(cluster, BOTH, router_egress=egress)
     assert fetch(cluster, LISTED, OF_GROUP, UNLISTED) == [REACHED, REACHED, REFUSED]
     done = curl(cluster, f"--connect-to ::{egress_servers.GOOD}: https://{OF_GROUP}", IPV4_CLIENT)
     assert outcome(done.returncode, done.stderr) == REFUSED

@@ -20,8 +20,8 @@ from lab.aws import Fault
 from lab.cluster import wait_for
 from lab.hosts import disk
 from lab.lab import Lab, LabSettings
-from lab.vpc.fabric import OPERATOR_ADDRESS
-from lab.webhook import URL, Webhook
+from lab.vpc.fabric import OPERATOR_ADDRESS, SERVER_ADDRESSES
+from lab.webhook import PORT, Webhook
 from tests.faults.injectors import REGISTRY
 from tests.faults.scene import Scene
 from tests.faults.services.stage import DELAYS
@@ -33,11 +33,12 @@ from tests.support.e2e.problems import on_host
 FILES = ROOT / "roles" / "monitoring" / "files"
 PATIENCE = 120.0
 SHORTER = {"for: 30s": "for: 12s", "for: 2m": "for: 12s", "< 300": "< 30", "for: 1m": "for: 5s", "[30m]": "[30s]"}
+WEBHOOK_NAME = "hooks.internal"  # a token needs HTTPS or a private name
 VARIABLES = {
     "provision_failover": "elastic_ip",
     "monitoring_exporters": ["node"],
     "monitoring_interval": 5,
-    "monitoring_webhook": f"{URL}hook?pair=1",
+    "monitoring_webhook": f"http://{WEBHOOK_NAME}:{PORT}/hook?pair=1",
     "monitoring_webhook_token": "a-token\n",  # as from `echo a-token | ansible-vault encrypt_string`
     "provision_monitoring_cidrs": [f"{OPERATOR_ADDRESS}/32"],
     "cluster_check_interval": 20,
@@ -74,6 +75,7 @@ def rules() -> str:
 def watched() -> Iterator[Watched]:
     with Lab(LabSettings(name=lab_name("alerts"), delays=DELAYS)) as lab:
         webhook = Webhook(lab)
+        lab.fabric.names[WEBHOOK_NAME] = SERVER_ADDRESSES[0]
         pair = ElasticIpPair(lab)
         pair.set_variables(VARIABLES)
         pair.install()

@@ -31,6 +31,7 @@ WRAPPER = """
 variable "value" {}
 locals { setting = { router_egress = var.value } }
 output "problems" { value = local.egress_problems }
+output "widenings" { value = local.egress_widenings }
 """
 
 
@@ -85,9 +86,16 @@ def test_each_invalid_entry_gets_the_same_error_as_from_ansible(validate: Valida
 
 def test_warnings_are_the_same_as_from_ansible(validate: Validate) -> None:
     ports = [f"a.example:{port}" for port in (*NAMELESS_PORTS, *UDP_PORTS)]
-    values = [*cases.EMPTY, enforce(*cases.CLEAR, *ports, *chain(*cases.DOUBTFUL.values()))]
+    values = [*cases.EMPTY, enforce(*cases.CLEAR, *cases.WITH_PATH, *ports, *chain(*cases.DOUBTFUL.values()))]
     expected = [[text.replace("'", '"') for text in settings.Egress(value).warnings] for value in values]
     assert validate(*values, output="egress_warnings") == expected
+
+
+def test_paths_get_the_same_errors_as_from_ansible(validate: Validate) -> None:
+    enforced = enforce(*cases.CLEAR, *cases.WITH_PATH)
+    expected = [text.replace("'", '"') for text in settings.widenings(enforced)]
+    assert len(expected) == len(cases.WITH_PATH)
+    assert validate(enforced, {**enforced, "mode": "monitor"}, None, output="widenings") == [expected, [], []]
 
 
 def test_secrets_in_urls_are_not_shown(validate: Validate) -> None:

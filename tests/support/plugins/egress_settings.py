@@ -52,12 +52,15 @@ INVALID = {
     "reversed": ["192.0.2.1 tcp/9-8", "a.example:9-8"],
 }
 DOUBTFUL = {
-    "only up to": ["a.com:80/443", "pool.ntp.org:123/udp", "https://192.0.2.0/24", "github.com/my-org", "a.com#b.com"],
-    "read as a host name": ["udp/123", "icmp", "any", "-a.example", "10.0.0.x"],
+    "read as a host name": ["icmp", "any", "-a.example", "10.0.0.x"],
     "use NAME tcp/": ["github.com:22", "smtp.example:587", "db.example:5432"],
     "allows only TCP": ["pool.ntp.org:123", "192.0.2.1:53"],
     "single address": ["0.0.0.0", "0.0.0.0 tcp/22"],
 }
+WITH_PATH = [
+    "a.com:80/443", "pool.ntp.org:123/udp", "https://192.0.2.0/24", "github.com/my-org", "a.com#b.com", "udp/123",
+    "https://github.com/my-org/", "intranet/wiki", "a.com?b", "*.a.com/* verify=none",
+]  # fmt: skip
 CLEAR = ["https://a.b/", "a.b:993", "a.b tcp/22 # see: a/b", "192.0.2.0/24:22", "192.0.2.1 tcp/53", ".gov", "# a/b"]
 EMPTY = [{"mode": "enforce"}, {"mode": "enforce", "allow": None}, {"mode": "enforce", "allow": ["# none"]}]
 
@@ -74,6 +77,7 @@ INVALID_STRUCTURES = [
     ({"mode": True}, "mode is True"),
     ({"mod": "enforce"}, "unknown key 'mod'"),
     (enforce(verify=[]), "verify is []"),
+    (enforce(ipv6=True), "ipv6 is True"),
     ({"mode": "off", "allow": "a.example"}, "Use a list"),
     (enforce(groups=["ci"]), "Use a map"),
     (enforce(groups={"ci": {}}), "ci.clients is empty"),

@@ -43,5 +43,7 @@ def _of_role(role: str, folder: str) -> dict[str, Any]:
 
 
 def judged(given: Mapping[str, Any], host: str = "localhost") -> role_settings.Validated:
-    """Validate a user's variables as `site`, `verify` and the other playbooks do."""
-    return module().pair_settings(inside("provision", given, host))
+    """Validate a user's variables as `site` does without AWS."""
+    variables = inside("provision", given, host)
+    validated = module().pair_settings(variables)
+    return validated._replace(problems=[*validated.problems, *module().exposures(variables)])

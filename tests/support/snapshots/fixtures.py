@@ -15,4 +15,5 @@ def direct_ssh() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(SshAccess, "inspect", lambda access, pair: Inspection(pair.ssh_port))
         patch.setattr(SshAccess, "entries", lambda access, hosts: hosts)
+        patch.setattr(SshAccess, "node_variables", lambda access, pair: [access._variables])
         yield

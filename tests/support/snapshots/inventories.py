@@ -121,7 +121,7 @@ NAT64 = {"router_nat64": "yes", "router_client_ipv6_cidrs": ["2001:DB8:0:2::/64"
 EGRESS = {
     "mode": "enforce",
     "verify": "dns",
-    "allow": ["API.example.com.", "https://b\u00fccher.example:8443/path", "192.0.2.0/24 udp/123", "198.51.100.7"],
+    "allow": ["API.example.com.", "https://b\u00fccher.example:8443/", "192.0.2.0/24 udp/123", "198.51.100.7"],
     "groups": {
         "ci": {"clients": ["10.0.2.0/25", "172.16.0.8"], "allow": [".debian.org", "192.0.2.9:22"]},
         "web": {"clients": ["10.0.2.128/25"], "allow": ["*.example.org", "git.example tcp/22", "ntp.example udp/123"]},

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Warn about IPv6 traffic that the egress filter treats differently from IPv4. No I/O. PRIVATE to the collection."""
+"""Find IPv6 traffic that the egress filter treats differently from IPv4. No I/O. PRIVATE to the collection."""
 
 from __future__ import annotations
 
@@ -11,25 +11,52 @@ from ipaddress import ip_network
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import nat64_vpc
-from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import target
+from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import NAT64_PREFIX, target
+from ansible_collections.evernat.aws.plugins.plugin_utils._egress.settings import ACTIVE_MODES, UNFILTERED
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
+
+GLOBAL_UNICAST = ip_network("2000::/3")
+# No organization has a shorter prefix, so a wider route is for the internet and not for a chosen network.
+# terraform/egress_routes.tf has the same rule.
+WIDEST_NETWORK_PREFIX = 16
+
+
+def problems(pair: Pair, egress: Mapping[str, Any]) -> list[str]:
+    """Return an error for each route around an enforcing filter, unless router_egress accepts such routes."""
+    return route_warnings(pair, egress) if egress.get("mode") == "enforce" else []
 
 
 def warnings(pair: Pair, egress: Mapping[str, Any]) -> list[str]:
     """Return the warnings for a valid value of router_egress."""
-    if egress.get("mode") not in ("monitor", "enforce"):
+    if egress.get("mode") not in ACTIVE_MODES:
         return []
-    return [*_unfiltered_routes(pair), *_groups_without_ipv6(pair, egress.get("groups") or {})]
+    return [*route_warnings(pair, egress), *_groups_without_ipv6(pair, egress.get("groups") or {})]
 
 
-def _unfiltered_routes(pair: Pair) -> Iterator[str]:
-    for table in pair.vpc["tables"]:
-        for route in table["Routes"] if table["RouteTableId"] in pair.route_table_ids else ():
-            if route.get("DestinationIpv6CidrBlock") == "::/0" and route.get("State") != "blackhole":
-                yield (
-                    f"Route table {table['RouteTableId']} sends ::/0 to {target(route)}, so its clients reach IPv6"
-                    " servers without the egress filter. Delete that route if all their traffic must be filtered."
-                )
+def route_warnings(pair: Pair, egress: Mapping[str, Any]) -> list[str]:
+    """Return a message for each route around the filter, in either mode, unless router_egress accepts such routes."""
+    if egress.get("mode") not in ACTIVE_MODES or egress.get("ipv6") == UNFILTERED:
+        return []
+    return [
+        f"Route table {table['RouteTableId']} sends {route['DestinationIpv6CidrBlock']} to {target(route)}, so its"
+        " clients' IPv6 traffic goes around the egress filter. Delete that route. To accept unfiltered IPv6 instead,"
+        f" add ipv6: {UNFILTERED} to router_egress."
+        for table in pair.vpc["tables"]
+        if table["RouteTableId"] in pair.route_table_ids
+        for route in table["Routes"]
+        if _is_unfiltered(pair, route)
+    ]
+
+
+def _is_unfiltered(pair: Pair, route: Mapping[str, Any]) -> bool:
+    """Return whether a route takes IPv6 clients to the internet. The nodes forward IPv6 only through NAT64."""
+    cidr = route.get("DestinationIpv6CidrBlock")
+    if not cidr or route.get("State") == "blackhole" or target(route) in pair.interface_ids:
+        return False
+    if cidr == NAT64_PREFIX:
+        return not pair.has_nat64  # with NAT64, the route is the cluster's own, also before a cutover or in a bypass
+    network = ip_network(cidr, strict=False)
+    return network.prefixlen < WIDEST_NETWORK_PREFIX and network.overlaps(GLOBAL_UNICAST)
 
 
 def _groups_without_ipv6(pair: Pair, groups: Mapping[str, Any]) -> Iterator[str]:

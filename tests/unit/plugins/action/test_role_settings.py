@@ -116,7 +116,7 @@ def test_a_users_own_variable_gets_a_warning() -> None:
 
 
 def test_a_token_in_clear_text_gets_a_warning() -> None:
-    (warning,) = judged({**PAIR, "monitoring_webhook": "http://a.example", "monitoring_webhook_token": "x"}).warnings
+    (warning,) = judged({**PAIR, "monitoring_webhook": "http://10.0.0.9", "monitoring_webhook_token": "x"}).warnings
     assert warning.startswith("monitoring_webhook begins with http://")
 
 

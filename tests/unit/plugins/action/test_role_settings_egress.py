@@ -32,6 +32,6 @@ def test_command_line_forms_are_accepted(value):
     assert problems(value) == []
 
 
-@pytest.mark.parametrize(("value", "count"), [(None, 1), ({"mode": "enforce"}, 1), ({}, 0), ({"mode": False}, 0)])
-def test_an_indentation_slip_gets_a_warning(value, count):
+@pytest.mark.parametrize(("value", "count"), [(None, 0), ({"mode": "enforce"}, 1), ({}, 0), ({"mode": False}, 0)])
+def test_only_an_enforced_empty_list_gets_a_warning(value, count):
     assert sum("router_egress" in text for text in judged({**PAIR, "router_egress": value}).warnings) == count

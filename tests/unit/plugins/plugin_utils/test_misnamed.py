@@ -23,7 +23,7 @@ PAIR = {"provision_name": "nat", "provision_subnet_id": "subnet-0a", "provision_
         ("nat64", True, "provision_nat64"),
         ("placement_group", False, "provision_placement_group"),
         ("instance_types", ["t3.large"], "provision_instance_type"),
-        ("egress", {"mode": "enforce"}, "router_egress"),
+        ("egress", {"mode": "off"}, "router_egress"),
         ("eip_allocation_ids", ["eipalloc-0a"], "provision_elastic_ips"),
         ("provision_eip_allocation_ids", ["eipalloc-0a"], "provision_elastic_ips"),
     ],

@@ -119,7 +119,7 @@ def test_monitoring_needs_no_region_before_there_is_a_host() -> None:
 
 @pytest.mark.parametrize(
     ("webhook", "is_warned"),
-    [("http://hooks.example/nat", True), ("http://127.0.0.1:9000/nat", False), ("https://hooks.example/nat", False)],
+    [("http://hooks.internal/nat", True), ("http://127.0.0.1:9000/nat", False), ("https://hooks.example/nat", False)],
 )
 def test_a_token_in_clear_text_is_warned_of(webhook: str, is_warned: bool) -> None:
     warnings = monitoring_warnings({"webhook": webhook, "webhook_token": "SECRET"})
@@ -284,7 +284,7 @@ def test_an_unusable_webhook_is_refused_without_quoting_it(url: str, token: str,
 
 @pytest.mark.parametrize(("scheme", "token", "text"), [("http", "", "read its password"), ("https", "t", "not sent")])
 def test_an_exposed_or_unused_password_is_a_warning(scheme: str, token: str, text: str) -> None:
-    (warning,) = monitoring_warnings({"webhook": f"{scheme}://user:SECRET@hooks.example", "webhook_token": token})
+    (warning,) = monitoring_warnings({"webhook": f"{scheme}://user:SECRET@hooks.local", "webhook_token": token})
     assert text in warning
     assert "SECRET" not in warning
 

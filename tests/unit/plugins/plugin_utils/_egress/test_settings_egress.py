@@ -19,6 +19,7 @@ from tests.support.plugins.egress_settings import (
     NAMES,
     NETWORKS,
     OFF,
+    WITH_PATH,
     WITH_SECRETS,
     enforce,
 )
@@ -80,6 +81,16 @@ def test_an_entry_that_may_mean_something_else_gets_a_warning(text, entry):
     (warning,) = settings.warnings(enforce(*CLEAR, entry))
     assert warning.startswith(f"router_egress.allow[{len(CLEAR)}]: ")
     assert text in warning
+
+
+@pytest.mark.parametrize("entry", WITH_PATH)
+def test_a_path_is_an_error_only_in_enforce_mode(entry):
+    value = enforce(*CLEAR, groups={"ci": {"clients": ["10.0.2.1"], "allow": [entry]}})
+    (problem,) = settings.widenings(value)
+    assert problem.startswith("router_egress.groups.ci.allow[0]: ")
+    assert settings.warnings(value) == []
+    monitored = {**value, "mode": "monitor"}
+    assert (settings.widenings(monitored), len(settings.warnings(monitored))) == ([], 1)
 
 
 @pytest.mark.parametrize("value", EMPTY)

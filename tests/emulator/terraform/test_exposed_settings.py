@@ -1,0 +1,99 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test that the plan refuses a filter that IPv6 or a path would widen, and a webhook's secret in clear text."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.support.terraform.deployment import Deployment, Expression, Network, deployment
+from tests.support.terraform.tofu import Missing
+
+ENFORCE = {"mode": "enforce", "allow": ["https://api.github.com/"]}
+EXPOSED = {
+    "router_egress": {"mode": "enforce", "allow": ["github.com/my-org"]},
+    "monitoring_webhook": "http://hooks.example.com/",
+    "monitoring_webhook_token": Expression('sensitive("word-of-the-webhook")'),
+}
+ROUTE = """
+resource "aws_route" "ipv6_default" {{
+  route_table_id              = "{table}"
+  destination_ipv6_cidr_block = "::/0"
+  egress_only_gateway_id      = "{gateway}"
+}}
+"""
+
+
+@pytest.fixture(params=["terraform", pytest.param("tofu", marks=pytest.mark.slow)])
+def root(installed: None, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Deployment]:
+    with deployment(tmp_path) as root:
+        try:
+            root.tofu = root.tofu.as_terraform() if request.param == "terraform" else root.tofu
+        except Missing as why:
+            pytest.skip(str(why))
+        yield root
+
+
+def ipv6_gateway(root: Deployment, net: Network) -> str:
+    made = root.ec2.create_egress_only_internet_gateway(VpcId=net.vpc_id)
+    return str(made["EgressOnlyInternetGateway"]["EgressOnlyInternetGatewayId"])
+
+
+def test_the_plan_refuses_each_until_it_is_corrected(root: Deployment) -> None:
+    net = root.create_network()
+    target = {"EgressOnlyInternetGatewayId": ipv6_gateway(root, net)}
+    for number, cidr in ((0, "::/0"), (0, "2001:db8:5::/48"), (0, "8000::/1"), (1, "2000::/3"), (2, "::/0")):
+        root.ec2.create_route(RouteTableId=net.tables[number], DestinationIpv6CidrBlock=cidr, **target)
+    other_nat = root.ec2.create_network_interface(SubnetId=net.public[0])["NetworkInterface"]["NetworkInterfaceId"]
+    root.ec2.create_route(
+        RouteTableId=net.tables[1], DestinationIpv6CidrBlock="64:ff9b::/96", NetworkInterfaceId=other_nat
+    )
+    root.write(nat={"zones": net.zones("ab"), "settings": EXPOSED})
+    errors = root.plan().errors
+    assert len(errors) == 3
+    text = " ".join(errors)
+    for number, cidr in ((0, "::/0"), (1, "2000::/3"), (1, "64:ff9b::/96")):
+        assert f"{net.tables[number]} has a route for {cidr}" in text
+    assert text.count("has a route for") == 3
+    assert "allows every path" in text
+    assert "Use https://" in text
+    assert "word-of-the-webhook" not in text
+
+    root.ec2.create_tags(Resources=[other_nat], Tags=[{"Key": "evernat:pair", "Value": "nat"}])  # as its own ENI has
+    root.write(nat={"zones": net.zones("ab"), "settings": {"router_egress": ENFORCE}})
+    [error] = root.plan().errors
+    assert "64:ff9b::/96" not in error
+
+    corrected = {"router_egress": {**ENFORCE, "ipv6": "unfiltered"}, "monitoring_webhook": "http://10.0.0.9/"}
+    root.write(nat={"zones": net.zones("ab"), "settings": {**EXPOSED, **corrected}})
+    assert root.plan().errors == []
+
+
+@pytest.mark.slow
+def test_the_route_is_deleted_as_advised_and_never_blocks_a_hand_over_or_destroy(root: Deployment) -> None:
+    net = root.create_network()
+    gateway = ipv6_gateway(root, net)
+    cluster = {"zones": net.zones("a"), "rollout_timeout": 0}
+    root.write(ROUTE.format(table=net.tables[0], gateway=gateway), nat=cluster)
+    root.apply()
+
+    root.write(nat={**cluster, "settings": {"router_egress": ENFORCE}})
+    [error] = root.plan().errors
+    assert "terraform apply -target=ADDRESS" in error
+    root.apply("-target=aws_route.ipv6_default")
+    root.apply()
+    assert root.configuration()["evernat_hosts"]["vars"]["router_egress"] == ENFORCE
+    assert "::/0" not in [route.cidr for route in root.aws.snapshot().route_tables[net.tables[0]].routes]
+
+    root.ec2.create_route(
+        RouteTableId=net.tables[0], DestinationIpv6CidrBlock="::/0", EgressOnlyInternetGatewayId=gateway
+    )
+    root.write(nat={**cluster, "settings": EXPOSED, "hand_over": True})
+    assert root.plan().errors == []
+    root.write(nat={**cluster, "settings": EXPOSED})
+    assert len(root.plan().errors) == 3
+    root.destroy()
+    assert root.leftovers() == {}
