@@ -5,7 +5,7 @@
     terraform plan -out=plan
     terraform show -json plan | python3 check_plan.py
 
-If the plan moves clients or retires a NAT, the check reads the VPC's route tables with the AWS CLI, if installed.
+If the plan moves clients or retires a NAT, the check reads the VPC's route tables with the AWS CLI.
 The exit code is 0 if the plan is safe, 1 if it is not, and 2 for bad input. docs/migration-terraform.md has the steps.
 """
 
@@ -24,10 +24,9 @@ HERE = Path(__file__).resolve().parent
 sys.path += [str(HERE), str(HERE.parent / "plugins/module_utils")]
 sys.dont_write_bytecode = True
 
-from plan_check import aws_cli, clients, moved, preconditions, state_tables, steps  # noqa: E402 (needs the path)
+from plan_check import aws_cli, clients, moved, preconditions, servers, state_tables, steps  # noqa: E402 (the path)
 from plan_check.plan import Json, Plan  # noqa: E402 (needs the path)
-
-WITHOUT_AWS = "Use the credentials of the plan's account, or pass --state-only to check only the state's route tables."
+from plan_check.table_index import TableIndex  # noqa: E402 (needs the path)
 
 
 def network(text: str) -> str:
@@ -70,34 +69,47 @@ def read_plan() -> Plan | None:
 
 def read_tables(plan: Plan, nats: Sequence[steps.Nat]) -> list[Json]:
     """Return all route tables of these NATs' VPCs. Raises Unreadable."""
-    places = {nat: clients.place_of(plan, nat) for nat in nats}
-    replies = {place: aws_cli.route_tables(*place) for place in dict.fromkeys(places.values())}
-    found = {}
-    for nat, place in places.items():
-        tables = clients.tables_of_vpc(plan, nat, replies[place])
-        if not tables:
+    replies: dict[clients.Place, TableIndex] = {}
+    found: dict[str, list[Json]] = {}
+    for nat in nats:
+        place = clients.place_of(plan, nat)
+        scope = place._replace(vpc_id="") if nat.spans_vpcs else place
+        if scope not in replies:
+            replies[scope] = TableIndex(aws_cli.route_tables(*scope))
+        vpc_ids = clients.vpcs_of(plan, nat, replies[scope])
+        if not vpc_ids:
             vpc = place.vpc_id or f"the VPC of {nat.name}"
             raise aws_cli.Unreadable(f"it does not find {vpc} in {place.region or 'its default Region'}")
-        found.update({each["RouteTableId"]: each for each in tables})
-    return [*found.values()]
+        found.update({each: replies[scope].by_vpc[each] for each in sorted(vpc_ids)})
+    return [table for tables in found.values() for table in tables]
 
 
 def client_problems(plan: Plan, ignored: Sequence[str], is_state_only: bool) -> list[str]:
     nats = steps.affected_nats(plan)
     if not nats:
         return []
-    if is_state_only or not aws_cli.is_installed():
-        reason = "--state-only is set" if is_state_only else "the AWS CLI is not installed"
-        print(
-            f"Warning: route tables outside this Terraform state were not checked, because {reason}. Make sure that"
-            f" none leads to {' or '.join(each.name for each in nats)}, or back to clients behind a transit gateway.",
-            file=sys.stderr,
-        )
-        return clients.problems(plan, state_tables.current(plan), ignored)
-    try:
-        return clients.problems(plan, read_tables(plan, nats), ignored)
-    except aws_cli.Unreadable as reason:
-        return [f"The AWS CLI cannot read the VPC's route tables: {reason}. {WITHOUT_AWS}"]
+    reason = "--state-only is set"
+    if not is_state_only:
+        try:
+            return clients.problems(plan, read_tables(plan, nats), ignored)
+        except aws_cli.Unreadable as error:
+            if not all(each.is_ordinary for each in nats):
+                return [unreadable_problem(error)]
+            reason = f"the AWS CLI cannot read them: {error}"
+    print(
+        f"Warning: route tables outside this Terraform state were not checked, because {reason}. Make sure that"
+        f" none leads to {' or '.join(each.name for each in nats)}, or back to clients behind a transit gateway.",
+        file=sys.stderr,
+    )
+    return clients.problems(plan, state_tables.current(plan), ignored)
+
+
+def unreadable_problem(error: aws_cli.Unreadable) -> str:
+    fix = "Install it" if isinstance(error, aws_cli.Missing) else "Use the credentials of the plan's account"
+    return (
+        f"The AWS CLI cannot read the VPC's route tables: {error}. {fix}, or pass --state-only to check only the"
+        " state's route tables."
+    )
 
 
 def refuse(problems: Sequence[str]) -> int:
@@ -119,7 +131,7 @@ def print_associations(plan: Plan) -> int:
     if problems := [*preconditions.gateway_problems(plan)]:
         return refuse(problems)
     for each in steps.occupied_addresses(plan):
-        if each.interface_id in steps.gateway_interface_ids(plan):
+        if each.interface_id in servers.gateways_by_interface(plan):
             continue
         print(each.association_id)
         undo = f"aws ec2 associate-address --allocation-id {each.id} --network-interface-id {each.interface_id}"

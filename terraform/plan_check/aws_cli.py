@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import json
-import shutil
 import subprocess
 
 from plan_check.plan import Json
@@ -17,8 +16,8 @@ class Unreadable(Exception):
     """The AWS CLI has failed. The message gives the reason."""
 
 
-def is_installed() -> bool:
-    return shutil.which("aws") is not None
+class Missing(Unreadable):
+    """There is no program `aws`."""
 
 
 def route_tables(region: str, vpc_id: str) -> list[Json]:
@@ -34,6 +33,8 @@ def route_tables(region: str, vpc_id: str) -> list[Json]:
         )
     except subprocess.TimeoutExpired:
         raise Unreadable(f"it did not finish within {TIMEOUT_SECONDS} s") from None
+    except FileNotFoundError:
+        raise Missing("it is not installed, or not in PATH") from None
     except OSError as error:
         raise Unreadable(str(error)) from None
     if done.returncode:

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 from collections.abc import Iterable
 
@@ -64,6 +65,12 @@ class Cluster:
         external = {each.before.get("triggers_replace", "") for each in self.resources("terraform_data", "external_ip")}
         return (own | external) - {""}
 
+    @property
+    def has_unknown_address(self) -> bool:
+        """Whether an egress IP that the user supplies is known only after `apply`."""
+        external = self.resources("terraform_data", "external_ip")
+        return any(each.remains and "triggers_replace" not in each.after for each in external)
+
     def planned_allocation_ids(self) -> set[str]:
         """Return those egress IPs after `apply` that are known."""
         own = {each.after.get("id", "") for each in self.resources("aws_eip", "nat")}
@@ -89,6 +96,7 @@ class Cluster:
         return [*shared, *(self._plan.module_input(self.module, "client_cidrs") or ())]
 
 
+@functools.cache
 def clusters(plan: Plan) -> list[Cluster]:
     modules = {each.module for each in plan.of_type("aws_s3_bucket") if each.name == "pair"}
     return [Cluster(plan, module) for module in sorted(modules)]

@@ -4,7 +4,11 @@
 
 from __future__ import annotations
 
+import base64
+import functools
+import gzip
 import re
+import zlib
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
@@ -14,6 +18,7 @@ Json = Mapping[str, Any]
 RouteKey = tuple[str, str]  # the route table's ID and the destination
 CLIENT_DESTINATIONS = (DEFAULT_ROUTE_CIDR, NAT64_PREFIX)
 TABLE_TYPES = ("aws_route_table", "aws_default_route_table")
+INSTANCE_TYPES = ("aws_instance", "aws_spot_instance_request")
 # An aws_route and a table's inline route name their destinations differently.
 DESTINATION_KEYS = {
     "destination_cidr_block": "DestinationCidrBlock",
@@ -62,6 +67,17 @@ class Change(NamedTuple):
         """Whether Terraform manages a resource at this address after `apply`."""
         return self.actions not in (["delete"], ["forget"])
 
+    @property
+    def key(self) -> str:
+        """The resource's index or key with its brackets, or an empty string."""
+        return self.address.rpartition(f"{self.type}.{self.name}")[2]
+
+    def changed_attributes(self) -> set[str]:
+        """Return the attributes that get another value, or one that is known only after `apply`."""
+        names = {*self.before, *self.after}
+        changed = {name for name in names if (self.before.get(name) or None) != (self.after.get(name) or None)}
+        return changed | {name for name, is_unknown in self.unknown.items() if is_unknown is True}
+
 
 class Address(NamedTuple):
     """An Elastic IP in the state. The last four fields are empty if it is not associated."""
@@ -85,14 +101,27 @@ class Rerouting(NamedTuple):
 
 
 class Plan:
+    """A plan with its state, which can have tens of thousands of resources. Results are cached: do not change them."""
+
     def __init__(self, document: Json) -> None:
         self._document = document
-        self.changes = [_parse(each) for each in document.get("resource_changes", ()) if each["mode"] == "managed"]
+        listed = document.get("resource_changes", ())
+        self.deferred_reads = [_parse(each) for each in listed if each["mode"] == "data"]
+        self.changes = [_parse(each) for each in listed if each["mode"] == "managed"]
         self.changes.sort(key=lambda each: re.sub(r"\d+", lambda number: number[0].zfill(4), each.address))
         self._state = [*_resources(document.get("prior_state", {}).get("values", {}).get("root_module", {}))]
+        self._changes_of: dict[tuple[str, ...], list[Change]] = {}
+        self._existing_of: dict[tuple[str, ...], list[Json]] = {}
+        self._by_id: dict[tuple[str, ...], dict[str | None, Json]] = {}
 
     def of_type(self, *kinds: str) -> list[Change]:
-        return [each for each in self.changes if each.type in kinds]
+        if kinds not in self._changes_of:
+            self._changes_of[kinds] = [each for each in self.changes if each.type in kinds]
+        return self._changes_of[kinds]
+
+    def pending(self) -> list[Change]:
+        """Return the resources that `apply` creates, changes or destroys."""
+        return [each for each in self.changes if each.actions not in (["no-op"], ["forget"])]
 
     def deleted(self, *kinds: str) -> list[Change]:
         """Return the resources that are destroyed or replaced."""
@@ -104,27 +133,35 @@ class Plan:
 
     def existing(self, *kinds: str) -> list[Json]:
         """Return the current attributes of the resources and data sources of these types, or of all types."""
-        return [each.get("values") or {} for each in self._state if each["type"] in kinds or not kinds]
+        if kinds not in self._existing_of:
+            wanted = (each for each in self._state if each["type"] in kinds or not kinds)
+            self._existing_of[kinds] = [each.get("values") or {} for each in wanted]
+        return self._existing_of[kinds]
 
     def find(self, resource_id: str, *kinds: str) -> Json:
         """Return the current attributes of a resource, or an empty dictionary if the state does not have it."""
-        return next((each for each in self.existing(*kinds) if each.get("id") == resource_id), {})
+        if kinds not in self._by_id:
+            self._by_id[kinds] = {each.get("id"): each for each in reversed(self.existing(*kinds))}
+        return self._by_id[kinds].get(resource_id, {})
 
+    @functools.cached_property
     def addresses(self) -> dict[str, Address]:
-        """Return the Elastic IPs by allocation ID."""
+        """The Elastic IPs by allocation ID."""
         return {each["id"]: _address(each) for each in self.existing("aws_eip")}
 
+    @functools.cached_property
     def attachments(self) -> dict[str, str]:
-        """Return the instance of each attached ENI, as far as the state shows it."""
-        found = {}
-        for instance in self.existing("aws_instance", "aws_spot_instance_request"):
-            found[instance.get("primary_network_interface_id")] = instance.get("spot_instance_id") or instance.get("id")
+        """The instance of each attached ENI, as far as the state shows it."""
+        found = []
+        for each in self.existing("aws_route", "aws_eip", "aws_eip_association", "aws_network_interface_attachment"):
+            found.append((interface_of(each), instance_of(each)))
+        for instance in self.existing(*INSTANCE_TYPES):
+            for interface_id in values_of(instance, "primary_network_interface_id", "network_interface_id"):
+                found.append((interface_id, instance_id_of(instance)))
         for interface in self.existing("aws_network_interface"):
             for attachment in interface.get("attachment") or ():
-                found[interface.get("id")] = instance_of(attachment)
-        for attachment in self.existing("aws_network_interface_attachment"):
-            found[attachment.get("network_interface_id")] = instance_of(attachment)
-        return {eni: instance_id for eni, instance_id in found.items() if eni and instance_id}
+                found.append((interface.get("id", ""), instance_of(attachment)))
+        return {interface_id: instance_id for interface_id, instance_id in found if interface_id and instance_id}
 
     def new_gateways(self) -> list[Change]:
         """Return the NAT gateways that are created. One that has failed is tainted, and so is replaced."""
@@ -173,7 +210,7 @@ class Plan:
 
     def module_input(self, module: str, name: str) -> list[str] | None:
         """Return a list that a module call sets to a literal or to a root variable. None means another expression."""
-        labels = re.findall(r"(?:^|\.)module\.([\w-]+)", module)
+        labels = _labels(module)
         call = {"module": self._document.get("configuration", {}).get("root_module", {})}
         for label in labels:
             call = call.get("module", {}).get("module_calls", {}).get(label, {})
@@ -190,14 +227,23 @@ class Plan:
 
     def root_arguments(self, change: Change) -> set[str]:
         """Return the arguments that the root module sets for one of its own resources."""
-        resources = self._document.get("configuration", {}).get("root_module", {}).get("resources", ())
-        return {
-            name
-            for resource in resources
-            if resource["address"] == change.address.partition("[")[0]
-            for name, expression in resource.get("expressions", {}).items()
-            if expression != {"constant_value": None}
-        }
+        expressions = {} if change.module else self._expressions(change)
+        return {name for name, expression in expressions.items() if expression != {"constant_value": None}}
+
+    def references(self, change: Change, argument: str, within_block: str = "") -> list[str]:
+        """Return what a resource's argument refers to. For a block, `within_block` names one of its arguments."""
+        expression = self._expressions(change).get(argument)
+        if isinstance(expression, list):
+            expression = [block.get(within_block) for block in expression]
+        return [*values_of(expression, "references")]
+
+    def _expressions(self, change: Change) -> Json:
+        address = ".".join([*(f"module.{label}" for label in _labels(change.module)), change.type, change.name])
+        return self._configured.get(address, {})
+
+    @functools.cached_property
+    def _configured(self) -> dict[str, Json]:
+        return dict(_configured(self._document.get("configuration", {}).get("root_module", {}), ""))
 
 
 def destination_of(route: Json) -> str:
@@ -216,6 +262,45 @@ def nat_target(route: Json) -> str:
 def instance_of(resource: Json) -> str:
     """Return the instance of an address, an association or an attachment, or an empty string."""
     return resource.get("instance") or resource.get("instance_id") or ""
+
+
+def interface_of(resource: Json) -> str:
+    """Return the ENI of an address, an association or an attachment, or an empty string."""
+    return resource.get("network_interface") or resource.get("network_interface_id") or ""
+
+
+def holder_of(resource: Json) -> str:
+    """Return the ENI of an address or an association, or else its instance."""
+    return interface_of(resource) or instance_of(resource)
+
+
+def instance_id_of(resource: Json) -> str:
+    """Return a resource's ID, or for a Spot request that of its instance."""
+    return resource.get("spot_instance_id") or resource.get("id") or ""
+
+
+def values_of(value: Any, *names: str) -> Iterator[str]:
+    """Yield the known strings in the attributes with these names, also within nested blocks."""
+    if isinstance(value, list):
+        for each in value:
+            yield from values_of(each, *names)
+    elif isinstance(value, dict):
+        for name, inner in value.items():
+            if name in names:
+                items = inner if isinstance(inner, list) else [inner]
+                yield from (each for each in items if each and isinstance(each, str))
+            elif isinstance(inner, list):  # a block; a map, such as the tags, has the user's own keys
+                yield from values_of(inner, *names)
+
+
+def user_data(launcher: Json) -> str:
+    """Return the decoded user data of an instance or a launch template."""
+    text: str = launcher.get("user_data") or launcher.get("user_data_base64") or ""
+    try:
+        data = base64.b64decode("".join(text.split()), validate=True)
+        return (gzip.decompress(data) if data.startswith(b"\x1f\x8b") else data).decode(errors="replace")
+    except (ValueError, OSError, EOFError, zlib.error):
+        return text
 
 
 def allocation_ids(gateway: Json) -> list[str]:
@@ -239,7 +324,7 @@ def _address(values: Json) -> Address:
         id=values["id"],
         public_ip=values.get("public_ip") or values["id"],
         association_id=values.get("association_id") or "",
-        interface_id=values.get("network_interface") or values.get("network_interface_id") or "",
+        interface_id=interface_of(values),
         instance_id=instance_of(values),
         private_ip=values.get("private_ip") or "",
     )
@@ -264,3 +349,15 @@ def _resources(module: Json) -> Iterator[Json]:
     yield from module.get("resources", ())
     for child in module.get("child_modules", ()):
         yield from _resources(child)
+
+
+def _labels(module: str) -> list[str]:
+    return re.findall(r"(?:^|\.)module\.([\w-]+)", module)
+
+
+def _configured(module: Json, prefix: str) -> Iterator[tuple[str, Json]]:
+    """Yield the expressions of each resource block, by its address without keys."""
+    for resource in module.get("resources", ()):
+        yield prefix + resource["address"], resource.get("expressions", {})
+    for label, call in module.get("module_calls", {}).items():
+        yield from _configured(call.get("module", {}), f"{prefix}module.{label}.")

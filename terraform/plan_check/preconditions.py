@@ -7,17 +7,15 @@ Each check yields a message for each problem.
 
 from __future__ import annotations
 
-import base64
-import gzip
 import re
-import zlib
 from collections import defaultdict
 from collections.abc import Collection, Iterator
 
 from _evernat_core import dependents
 from plan_check import state_tables, steps
 from plan_check.clusters import Cluster, clusters, is_of_cluster, released_addresses
-from plan_check.plan import Address, Change, Plan, allocation_ids
+from plan_check.disruptions import Loss, disruptions
+from plan_check.plan import Address, Plan, allocation_ids, nat_target, route_key, user_data
 
 MANUAL = "docs/migration-terraform.md"
 FAILOVER_TAGS = ("evernat:serves", "evernat:asked", "evernat:bypass")
@@ -44,7 +42,8 @@ def problems(plan: Plan, releasable: Collection[str], accepts_outage: bool) -> I
         else:
             yield from _old_associations(plan, takeover.address)
             yield from _old_user_data(plan, takeover.address)
-    yield from _replaced_old_instances(plan)
+    yield from _disrupted_old_instances(plan)
+    yield from _disrupted_successors(plan)
 
 
 def gateway_problems(plan: Plan) -> Iterator[str]:
@@ -54,7 +53,7 @@ def gateway_problems(plan: Plan) -> Iterator[str]:
     for gateway in plan.of_type("aws_nat_gateway"):
         for allocation_id in allocation_ids(gateway.after):
             users[allocation_id].append(gateway)
-    addresses = plan.addresses()
+    addresses = plan.addresses
     for allocation_id, gateways in users.items():
         if len(gateways) > 1 and any(each in new for each in gateways):
             address = addresses[allocation_id].public_ip if allocation_id in addresses else allocation_id
@@ -73,7 +72,7 @@ def gateway_problems(plan: Plan) -> Iterator[str]:
 
 def _has_given_up(plan: Plan, cluster: Cluster, wanted: set[str]) -> bool:
     """Return whether a cluster neither has nor wants these addresses, although its state still names them."""
-    holders = {each.interface_id for each in plan.addresses().values() if each.id in wanted}
+    holders = {each.interface_id for each in plan.addresses.values() if each.id in wanted}
     return not holders & cluster.interface_ids() and not wanted & cluster.planned_allocation_ids()
 
 
@@ -112,7 +111,7 @@ def _moved_subnets(plan: Plan) -> Iterator[str]:
     if not any(each.remains for each in clusters(plan)):
         return
     target_ids = {target_id for each in steps.affected_nats(plan) for target_id in each.target_ids}
-    client_tables = {each.table_id for each in dependents.routes_to(target_ids, state_tables.current(plan))}
+    client_tables = {each.table_id for each in state_tables.index(plan).routes_to(target_ids)}
     for each in plan.of_type("aws_route_table_association"):
         table = each.before.get("route_table_id")
         if table in client_tables and each.after and each.after.get("route_table_id") != table:
@@ -211,34 +210,39 @@ def _old_associations(plan: Plan, address: Address) -> Iterator[str]:
 
 def _old_user_data(plan: Plan, address: Address) -> Iterator[str]:
     for each in plan.of_type("aws_launch_template"):
-        if not is_of_cluster(plan, each) and address.id.encode() in _decoded(each.after.get("user_data") or ""):
+        if not is_of_cluster(plan, each) and address.id in user_data(each.after):
             yield (
                 f"{each.address} names {address.id} in its user data, so the old instance's next boot would take back"
                 f" {address.public_ip}. With fck-nat, set eip_allocation_ids = []."
             )
 
 
-def _decoded(user_data: str) -> bytes:
-    try:
-        data = base64.b64decode(user_data)
-        return gzip.decompress(data) if data.startswith(b"\x1f\x8b") else data
-    except (ValueError, OSError, EOFError, zlib.error):
-        return user_data.encode()
-
-
-def _replaced_old_instances(plan: Plan) -> Iterator[str]:
-    """Refuse to replace a NAT instance in the step that moves its clients: it has them until the cluster is ready."""
+def _disrupted_old_instances(plan: Plan) -> Iterator[str]:
+    """Refuse to disrupt a NAT instance in the step that moves its clients: it has them until the cluster is ready."""
     interface_ids = _old_interface_ids(plan)
-    old_ids = interface_ids | _instance_ids(plan, interface_ids)
-    replaced = [each for each in plan.deleted("aws_instance", "aws_network_interface") if _ids_of(each) & old_ids]
-    modules = {each.module for each in plan.of_type("aws_network_interface") if each.before.get("id") in interface_ids}
-    for module in sorted(modules - {""}):  # the root module may have unrelated groups
-        replaced += _replaced_groups(plan, module)
-    for each in replaced:
-        yield (
-            f"{each.address} would replace or remove the old NAT instance, which has the clients until the cluster is"
-            " ready. Leave it unchanged until the next step. With fck-nat, set auto_rollout = false."
-        )
+    for each in disruptions(plan):
+        if steps.victim(plan, each).target_ids & interface_ids:
+            is_removed = each.loss is Loss.ITSELF and each.change.is_deleted
+            yield (
+                f"{each.change.address} would {'replace or remove' if is_removed else 'interrupt'} the old NAT"
+                " instance, which has the clients until the cluster is ready. Leave it unchanged until the next step."
+                " With fck-nat, set auto_rollout = false."
+            )
+
+
+def _disrupted_successors(plan: Plan) -> Iterator[str]:
+    """Refuse to disrupt a NAT in the step that gives it clients. It can get its address in that step."""
+    arriving = {each.target: each.key for each in plan.reroutings()}
+    arriving |= {nat_target(each.after): route_key(each.after) for each in plan.added("aws_route")}
+    for each in disruptions(plan):
+        if each.loss is Loss.DISPLACED or is_of_cluster(plan, each.change):
+            continue
+        nat = steps.victim(plan, each)
+        for table, destination in (arriving[target] for target in sorted(nat.target_ids) if target in arriving):
+            yield (
+                f"{nat.name} {each.fate}, but the plan points the route {destination} of {table or 'a new table'} to"
+                f" it. Leave {each.change.address} as it is, or change the route in a later step."
+            )
 
 
 def _old_interface_ids(plan: Plan) -> set[str]:
@@ -247,25 +251,3 @@ def _old_interface_ids(plan: Plan) -> set[str]:
     sources = {each.source for each in plan.reroutings() if each.module in modules}
     holders = {each.address.interface_id for each in steps.takeovers(plan)}
     return {each for each in sources | holders if each.startswith("eni-") and not steps.cluster_with(plan, each)}
-
-
-def _instance_ids(plan: Plan, interface_ids: Collection[str]) -> set[str]:
-    """Return the instances that have these ENIs, as far as their addresses and routes show."""
-    found = {each.instance_id for each in plan.addresses().values() if each.interface_id in interface_ids}
-    for route in plan.existing("aws_route"):
-        if route.get("network_interface_id") in interface_ids:
-            found.add(route.get("instance_id") or "")
-    return found - {""}
-
-
-def _ids_of(change: Change) -> set[str]:
-    return {change.before.get(key) or "" for key in ("id", "primary_network_interface_id")}
-
-
-def _replaced_groups(plan: Plan, module: str) -> Iterator[Change]:
-    """Yield a module's Auto Scaling groups that are destroyed, or that start an instance refresh."""
-    for each in plan.of_type("aws_autoscaling_group"):
-        has_new_template = each.before.get("launch_template") != each.after.get("launch_template")
-        is_refreshed = each.actions == ["update"] and has_new_template and each.after.get("instance_refresh")
-        if each.module == module and (each.is_deleted or is_refreshed):
-            yield each

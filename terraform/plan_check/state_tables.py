@@ -1,16 +1,24 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Describe the route tables in Terraform's state as EC2 would, for a check without the AWS CLI."""
+"""Describe the route tables in Terraform's state as EC2 would, for a check with --state-only."""
 
 from __future__ import annotations
 
+import functools
 from collections import defaultdict
 from collections.abc import Iterator
 
 from _evernat_core import routes
 from plan_check.plan import DESTINATION_KEYS, TABLE_TYPES, TARGET_KEYS, Json, Plan, destination_of
+from plan_check.table_index import TableIndex
 
 
+@functools.cache
+def index(plan: Plan) -> TableIndex:
+    return TableIndex(current(plan))
+
+
+@functools.cache
 def current(plan: Plan) -> list[Json]:
     """Return each table that the state has, or has a route of.
 
@@ -22,12 +30,15 @@ def current(plan: Plan) -> list[Json]:
         found[table["id"]].update({destination_of(each): in_ec2_format(each) for each in listed})
     for route in plan.existing("aws_route"):
         found[route["route_table_id"]][destination_of(route)] = in_ec2_format(route)
+    associations = defaultdict(list)
+    for each in plan.existing("aws_route_table_association"):
+        associations[each["route_table_id"]].append({"SubnetId": each.get("subnet_id")})
     return [
         {
             "RouteTableId": table_id,
             "VpcId": plan.find(table_id, *TABLE_TYPES).get("vpc_id", ""),
             "Routes": [*by_destination.values(), *_local_routes(plan, table_id)],
-            "Associations": [*_associations(plan, table_id)] or [{}],
+            "Associations": associations[table_id] or [{}],
         }
         for table_id, by_destination in sorted(found.items())
     ]
@@ -51,12 +62,6 @@ def planned(plan: Plan, table: Json) -> Json:
 
 def in_ec2_format(route: Json) -> Json:
     return {name: route[key] for key, name in {**DESTINATION_KEYS, **TARGET_KEYS}.items() if route.get(key)}
-
-
-def _associations(plan: Plan, table_id: str) -> Iterator[Json]:
-    for each in plan.existing("aws_route_table_association"):
-        if each["route_table_id"] == table_id:
-            yield {"SubnetId": each.get("subnet_id")}
 
 
 def _local_routes(plan: Plan, table_id: str) -> Iterator[Json]:

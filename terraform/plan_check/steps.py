@@ -4,17 +4,18 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from _evernat_core import dependents
 from _evernat_core.routes import DEFAULT_ROUTE_CIDR
-from plan_check import state_tables
+from plan_check import doubts, servers
 from plan_check.clusters import Cluster, clusters, is_of_cluster
-from plan_check.plan import Address, Change, Plan, Rerouting, allocation_ids, instance_of
+from plan_check.disruptions import Disruption, Loss, disruptions
+from plan_check.plan import Address, Change, Plan, Rerouting, RouteKey, allocation_ids
 
 EVERYONE = (DEFAULT_ROUTE_CIDR,)
-ADDRESS_TYPES = ("aws_eip_association", "aws_eip")
 
 
 class Nat(NamedTuple):
@@ -25,13 +26,19 @@ class Nat(NamedTuple):
     subnet_ids: tuple[str, ...]  # an empty string stands for a subnet that the plan does not show
     admitted: tuple[str, ...] | None = EVERYONE  # None if the plan does not show its clients
     table_id: str = ""  # of a regional gateway, which has no subnet
+    spans_vpcs: bool = False  # whether it may have ENIs in several VPCs
+    is_ordinary: bool = False  # whether it is a server that does not forward, according to the state
+
+
+ANY_NAT = Nat("a NAT that the plan could affect", frozenset(), (), spans_vpcs=True)
 
 
 class Retirement(NamedTuple):
-    """A NAT that stops working. `fate` completes a sentence that begins with its name."""
+    """A NAT that can stop working. `fate` completes a sentence that begins with its name."""
 
     nat: Nat
     fate: str
+    cause: str = ""  # the resource that can be left unchanged instead
 
 
 class Handover(NamedTuple):
@@ -51,19 +58,37 @@ class Takeover(NamedTuple):
 def affected_nats(plan: Plan) -> list[Nat]:
     """Return the NATs that lose clients. Without any, the plan needs no route tables."""
     nats = [each.nat for each in retirements(plan)] + [each.source for each in handovers(plan)]
+    if doubts.doubts(plan):
+        nats.append(ANY_NAT)
     return [*dict.fromkeys(nats)]
 
 
+@functools.cache
 def retirements(plan: Plan) -> list[Retirement]:
-    found = [Retirement(_gateway(each), "would be deleted") for each in plan.deleted("aws_nat_gateway")]
+    """Return each NAT once, with the last of its reasons, which is the most specific."""
+    found = [*_disrupted(plan)]
+    found += [Retirement(_gateway(each), "would be deleted") for each in plan.deleted("aws_nat_gateway")]
     for takeover in takeovers(plan):
         found.append(Retirement(_holder(plan, takeover.address), f"would lose {takeover.address.public_ip}"))
     for cluster in clusters_losing_to_gateways(plan):
         found.append(Retirement(_current(cluster), "would lose its egress IP to a NAT gateway"))
     found += _retired_by_unknown_addresses(plan)
-    found += _deleted_instances(plan)
-    found += _disconnected_interfaces(plan)
     return [*{each.nat: each for each in found}.values()]
+
+
+def victim(plan: Plan, disruption: Disruption) -> Nat:
+    """Return the NAT, or the possible NAT, that a change disrupts."""
+    change, target_id, loss, _fate = disruption
+    if is_of_cluster(plan, change):  # the cluster's other ENIs keep working
+        nat = Nat(target_id, frozenset({target_id}), (servers.subnet_of(plan, target_id),))
+    elif target_id.startswith("nat-") or cluster_with(plan, target_id):
+        nat = _nat_with(plan, target_id)
+    elif loss in (Loss.ITSELF, Loss.INSTANCE) and _is_inner_interface(plan, target_id):
+        is_ordinary = servers.is_ordinary(plan, servers.ids_of(plan, target_id))
+        nat = _nat_with(plan, target_id)._replace(is_ordinary=is_ordinary)
+    else:
+        nat = _server(plan, target_id)
+    return nat._replace(name=change.address) if loss is Loss.ITSELF else nat
 
 
 def handovers(plan: Plan) -> list[Handover]:
@@ -76,13 +101,13 @@ def handovers(plan: Plan) -> list[Handover]:
 
 
 def takeovers(plan: Plan) -> list[Takeover]:
-    addresses = plan.addresses()
+    addresses = plan.addresses
     return [
         Takeover(cluster, addresses[each])
         for cluster in clusters(plan)
         if not cluster.hands_over
         for each in sorted(cluster.planned_allocation_ids() & addresses.keys())
-        if addresses[each].interface_id not in ("", *cluster.interface_ids(), *gateway_interface_ids(plan))
+        if addresses[each].interface_id not in ("", *cluster.interface_ids(), *servers.gateways_by_interface(plan))
     ]
 
 
@@ -94,7 +119,7 @@ def clusters_losing_to_gateways(plan: Plan) -> list[Cluster]:
 
 def occupied_addresses(plan: Plan) -> list[Address]:
     """Return the Elastic IPs that a new NAT gateway needs, and that something else has."""
-    addresses = plan.addresses()
+    addresses = plan.addresses
     wanted = [
         each
         for gateway in plan.new_gateways()
@@ -104,19 +129,24 @@ def occupied_addresses(plan: Plan) -> list[Address]:
     return [addresses[each] for each in dict.fromkeys(wanted) if addresses[each].association_id]
 
 
-def gateway_interface_ids(plan: Plan) -> set[str]:
-    return {each.get("network_interface_id") or "" for each in plan.existing("aws_nat_gateway")} - {""}
-
-
 def cluster_with(plan: Plan, interface_id: str) -> Cluster | None:
-    return next((each for each in clusters(plan) if interface_id in each.interface_ids()), None)
+    return _clusters_by_interface(plan).get(interface_id)
 
 
 def unchanged(plan: Plan, routes: Iterable[dependents.Route]) -> list[dependents.Route]:
     """Return the routes that the plan neither repoints nor deletes."""
-    changed = {each.key for each in plan.reroutings()} | plan.deleted_routes()
-    deleted_tables = plan.deleted_tables()
+    changed, deleted_tables = _route_changes(plan)
     return [each for each in routes if each.key not in changed and each.table_id not in deleted_tables]
+
+
+@functools.cache
+def _route_changes(plan: Plan) -> tuple[set[RouteKey], set[str]]:
+    return {each.key for each in plan.reroutings()} | plan.deleted_routes(), plan.deleted_tables()
+
+
+@functools.cache
+def _clusters_by_interface(plan: Plan) -> dict[str, Cluster]:
+    return {interface_id: each for each in clusters(plan) for interface_id in each.interface_ids()}
 
 
 def _is_freed_by_replacement(gateway: Change, address: Address) -> bool:
@@ -128,53 +158,26 @@ def _is_freed_by_replacement(gateway: Change, address: Address) -> bool:
 def _retired_by_unknown_addresses(plan: Plan) -> Iterator[Retirement]:
     """Assume that an address that is not in the state belongs to the NAT instance whose routes its cluster gets."""
     for cluster in clusters(plan):
-        if cluster.planned_allocation_ids() - cluster.current_allocation_ids() - plan.addresses().keys():
+        foreign = cluster.planned_allocation_ids() - cluster.current_allocation_ids() - plan.addresses.keys()
+        if foreign or (cluster.has_unknown_address and doubts.is_relayed(plan, doubts.ADDRESS)):
             sources = {each.source for each in plan.reroutings() if each.module == cluster.module}
             for source in sorted(sources - cluster.interface_ids()):
                 if source.startswith("eni-"):
                     yield Retirement(_nat_with(plan, source), f"would lose its address to {cluster.module}")
 
 
-def _deleted_instances(plan: Plan) -> Iterator[Retirement]:
-    """Yield the deleted instances and ENIs that can forward. Only AWS knows all routes that lead to them."""
-    tables = state_tables.current(plan)
-    attachments = (each for eni in _forwarding_enis(plan) for each in eni.before.get("attachment") or ())
-    attached_to = {each.get("instance") for each in attachments}
-    for change in plan.deleted("aws_instance", "aws_spot_instance_request", "aws_network_interface"):
-        keys = ("id", "spot_instance_id", "primary_network_interface_id")
-        target_ids = frozenset(change.before[key] for key in keys if change.before.get(key))
-        can_forward = change.before.get("source_dest_check") is False or target_ids & attached_to
-        if can_forward or dependents.routes_to(target_ids, tables):
-            yield Retirement(Nat(change.address, target_ids, (change.before.get("subnet_id", ""),)), "would be deleted")
+def _disrupted(plan: Plan) -> Iterator[Retirement]:
+    """Yield the possible NATs that a change disrupts. Only AWS knows all routes that lead to them."""
+    for each in disruptions(plan):
+        nat = victim(plan, each)
+        is_server = each.loss is Loss.ITSELF and each.change.type != "aws_nat_gateway"
+        if not is_server or servers.forwards(plan, nat.target_ids):
+            yield Retirement(nat, each.fate, each.change.address)
 
 
-def _disconnected_interfaces(plan: Plan) -> Iterator[Retirement]:
-    """Yield the ENIs outside the clusters that lose their instance or their Elastic IP for good."""
-    for change in plan.deleted("aws_autoscaling_group", "aws_network_interface_attachment", *ADDRESS_TYPES):
-        if change.remains or is_of_cluster(plan, change):
-            continue
-        interface_ids = [change.before.get("network_interface_id") or change.before.get("network_interface")]
-        if change.type == "aws_autoscaling_group" and change.module:  # the root module may have unrelated groups
-            interface_ids = [eni.before["id"] for eni in _forwarding_enis(plan) if eni.module == change.module]
-        for each in interface_ids:
-            if each and not cluster_with(plan, each) and each not in gateway_interface_ids(plan):
-                nat = _server_with(plan, each)
-                if change.type in ADDRESS_TYPES:
-                    nat = _whole_instance(plan, nat, each, instance_of(change.before))
-                yield Retirement(nat, f"would lose {change.address}")
-
-
-def _server_with(plan: Plan, interface_id: str) -> Nat:
-    """Return a possible NAT instance. A primary ENI is rarely in the state, so its instance supplies the subnet."""
-    nat = _nat_with(plan, interface_id)
-    for instance in plan.existing("aws_instance", "aws_spot_instance_request"):
-        if instance.get("primary_network_interface_id") == interface_id and instance.get("subnet_id"):
-            return nat._replace(subnet_ids=(instance["subnet_id"],))
-    return nat
-
-
-def _forwarding_enis(plan: Plan) -> list[Change]:
-    return [each for each in plan.of_type("aws_network_interface") if each.before.get("source_dest_check") is False]
+def _is_inner_interface(plan: Plan, target_id: str) -> bool:
+    """Return whether this is an ENI without an address, whose loss does not affect its instance's other ENIs."""
+    return target_id.startswith("eni-") and not servers.has_address(plan, target_id)
 
 
 def _successors(plan: Plan, rerouting: Rerouting) -> list[Nat]:
@@ -194,32 +197,39 @@ def _nat_with(plan: Plan, target_id: str) -> Nat:
     """Return the existing NAT that has this ID or ENI."""
     if cluster := cluster_with(plan, target_id):
         return _current(cluster)
-    for gateway in plan.of_type("aws_nat_gateway"):
-        if gateway.before.get("id") == target_id:
-            return _gateway(gateway)
+    if gateway := _gateways_by_id(plan).get(target_id):
+        return _gateway(gateway)
     subnet_id = plan.find(target_id, "aws_nat_gateway", "aws_network_interface").get("subnet_id") or ""
     return Nat(target_id, frozenset({target_id}), (subnet_id,))
 
 
 def _holder(plan: Plan, address: Address) -> Nat:
     """Return the NAT that has an address."""
-    nat = _nat_with(plan, address.interface_id)
-    if cluster_with(plan, address.interface_id):
-        return nat
-    return _whole_instance(plan, nat, address.interface_id, address.instance_id)
+    if cluster := cluster_with(plan, address.interface_id):
+        return _current(cluster)
+    return _server(plan, address.interface_id)
 
 
-def _whole_instance(plan: Plan, nat: Nat, interface_id: str, instance_id: str) -> Nat:
-    """Extend the ENI that has an address to its instance, which may get its clients on another ENI.
+def _server(plan: Plan, target_id: str) -> Nat:
+    """Return the whole server of an instance or ENI, because it may get its clients on another ENI.
 
     EC2 names the instance in each route to one of its ENIs. An inline route in the state names only the ENI.
     """
-    attachments = plan.attachments()
-    instance_id = instance_id or attachments.get(interface_id, "")
-    if not instance_id:
-        return nat
-    interface_ids = {each for each in attachments if attachments[each] == instance_id}
-    return nat._replace(name=instance_id, target_ids=nat.target_ids | {instance_id, *interface_ids})
+    ids = servers.ids_of(plan, target_id)
+    instance_id = servers.instance_with(plan, target_id)
+    has_several_enis = len(ids - {instance_id}) > 1
+    return Nat(
+        name=instance_id or target_id,
+        target_ids=ids,
+        subnet_ids=(servers.subnet_of(plan, target_id),),
+        spans_vpcs=bool(instance_id) and (has_several_enis or servers.forwards(plan, ids)),
+        is_ordinary=servers.is_ordinary(plan, ids),
+    )
+
+
+@functools.cache
+def _gateways_by_id(plan: Plan) -> dict[str, Change]:
+    return {each.before["id"]: each for each in plan.of_type("aws_nat_gateway") if each.before}
 
 
 def _gateway(change: Change) -> Nat:

@@ -254,15 +254,27 @@ def test_a_hanging_aws_cli_is_stopped(workspace: Workspace) -> None:
     assert (done.returncode, "did not finish within 0.2 s" in done.stderr) == (1, True)
 
 
-def test_without_the_aws_cli_the_states_tables_are_checked(workspace: Workspace) -> None:
+@each_retirement
+def test_a_missing_aws_cli_refuses_the_plan(workspace: Workspace, changes, target: str) -> None:
+    workspace.set_tables(table("rtb-a", "subnet-a", {DEFAULT: target}))
+    (workspace.folder / "aws").rename(workspace.folder / "uninstalled")
+    assert "it is not installed, or not in PATH. Install it, or pass --state-only" in workspace.refusal(
+        changes, "--outage"
+    )
+    assert workspace.refusal(changes, "--outage --state-only") == ""
+    (workspace.folder / "uninstalled").rename(workspace.folder / "aws")
+    assert workspace.refusal(changes, "--outage") == ""
+
+
+def test_with_state_only_the_states_tables_are_checked(workspace: Workspace) -> None:
     (workspace.folder / "aws").unlink()
-    done = workspace.check(plans.switching())
-    assert (done.returncode, "were not checked, because the AWS CLI is not installed" in done.stderr) == (0, True)
+    done = workspace.check(plans.switching(), "--state-only")
+    assert (done.returncode, "were not checked, because --state-only is set" in done.stderr) == (0, True)
     public = [
         kept("aws_route.spokes", **plans.route("rtb-1", "tgw-1", SPOKES)),
         kept("aws_route_table_association.public", route_table_id="rtb-1", subnet_id="subnet-1"),
     ]
-    assert "Add it to shared_client_cidrs" in workspace.refusal([*plans.switching(), *public])
+    assert "Add it to shared_client_cidrs" in workspace.refusal([*plans.switching(), *public], "--state-only")
 
 
 def test_the_check_needs_no_package_and_writes_nothing(workspace: Workspace) -> None:
