@@ -2,10 +2,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Send the clients of a cluster through one NAT gateway, without Ansible. See "Bypass the cluster" in docs/troubleshooting.md.
-# Set the two variables below. Then run this file, or paste it into bash, for example in CloudShell. It needs only the AWS CLI.
-# The gateway sends straight to the internet gateway, so it goes around any firewall behind the cluster.
+# Set CLUSTER and SUBNET below. Then run this file, or paste it into bash, for example in CloudShell. It needs only the AWS CLI.
+# The gateway goes around the egress filter and any firewall behind the cluster. The script does that only with UNFILTERED=yes.
 # shellcheck disable=SC2086 # lists of IDs are split into arguments
-CLUSTER=nat SUBNET=subnet-0123456789abcdef0 # a public subnet in a working AZ
+CLUSTER=nat SUBNET=subnet-0123456789abcdef0 UNFILTERED=no # SUBNET is a public subnet in a working AZ
 (
   [ -n "${BASH_VERSION:-}" ] || { echo "These commands need bash. Run bash, and repeat them there." >&2; exit 1; }
   set -euo pipefail
@@ -17,6 +17,30 @@ CLUSTER=nat SUBNET=subnet-0123456789abcdef0 # a public subnet in a working AZ
     tables "[].[RouteTableId, Routes[?contains('$TARGETS', NatGatewayId || NetworkInterfaceId || 'none')].[
       DestinationCidrBlock || DestinationIpv6CidrBlock || DestinationPrefixListId, NatGatewayId || NetworkInterfaceId, State]]" |
       awk 'NF == 1 {table = $1} NF > 1 {print table, $1, $2, $3}' | sort -k 2,2
+  }
+  uplinks() { # each table, its subnets, and the targets of 0.0.0.0/1, 128.0.0.0/1 and 0.0.0.0/0, unless those are NAT devices
+    local target='not_null(GatewayId, VpcEndpointId, TransitGatewayId, CoreNetworkArn, LocalGatewayId, CarrierGatewayId, VpcPeeringConnectionId)'
+    local halves="Routes[?contains(['0.0.0.0/1', '128.0.0.0/1'], DestinationCidrBlock)]"
+    local default="min_by(Routes[?DestinationCidrBlock=='0.0.0.0/0'], &to_string(Origin=='EnableVgwRoutePropagation'))"
+    tables "[].[RouteTableId, join(' ', Associations[].not_null(SubnetId, Main && 'main' || 'edge')), join(' ', [$halves, $default][].$target)]"
+  }
+  uplink_of() { # the line of $UPLINKS for a subnet
+    echo "$UPLINKS" | awk -F '\t' -v subnet="$1" '
+      index(" " $2 " ", " " subnet " ") {own = $0}
+      index(" " $2 " ", " main ") {main = $0}
+      END {print (own ? own : main)}'
+  }
+  firewall_of() { # the firewall endpoint, transit gateway or the like through which a subnet sends
+    uplink_of "$1" | cut -s -f 3 | tr ' ' '\n' | awk '/^igw-/ {next} NF && seen++ == 0'
+  }
+  goes_around() { # whether a subnet reaches the internet without $FIREWALLS. A firewall has an endpoint in each AZ.
+    local own
+    own=$(firewall_of "$1")
+    case $own in
+      '') [[ $(uplink_of "$1") == *igw-* ]] ;;
+      vpce-*) [[ $FIREWALLS != *vpce-* ]] ;;
+      *) [[ $FIREWALLS != *"$own"* ]] ;;
+    esac
   }
   user_tags() { # the tags of the ENIs, which an organization may require, as JSON objects that each end with a comma
     # Each line has a key and its whole tag. Skip the reserved keys, and print each other tag once.
@@ -34,15 +58,34 @@ CLUSTER=nat SUBNET=subnet-0123456789abcdef0 # a public subnet in a working AZ
   echo "Account $ACCOUNT, Region $REGION, VPC $VPC"
   OWNERS=$(enis "[TagSet[?Key=='evernat:owner'].Value | [0]]" | sort -u | wc -l)
   [ "$OWNERS" -eq 1 ] || fail "$VPC has $OWNERS clusters named $CLUSTER. Check CLUSTER and SUBNET. To choose among several, use the playbook."
-  TABLE=$(tables "[?Associations[?SubnetId=='$SUBNET']].RouteTableId")
-  [ -n "$TABLE" ] || TABLE=$(tables '[?Associations[?Main]].RouteTableId')
+  UPLINKS=$(uplinks)
+  TABLE=$(uplink_of "$SUBNET" | cut -f 1)
   UPLINK=$(tables "[?RouteTableId=='$TABLE'].Routes[] | [?DestinationCidrBlock=='0.0.0.0/0' && State=='active'].GatewayId")
   [[ $UPLINK == igw-* ]] || fail "$SUBNET is not public. Choose a subnet whose default route leads to an internet gateway."
   OWN="Name=tag:evernat:gateway-for,Values=$CLUSTER in $VPC"
-  ENIS=$(enis NetworkInterfaceId)
-  TARGETS="$ENIS $(ec2 describe-nat-gateways --filter "$OWN" --query 'NatGateways[].NatGatewayId')"
+  ENI_ROWS=$(enis "[NetworkInterfaceId, SubnetId, TagSet[?Key=='evernat:egress'].Key | [0]]")
+  GATEWAY_ROWS=$(ec2 describe-nat-gateways --filter "$OWN" --query 'NatGateways[].[NatGatewayId, SubnetId]')
+  ENIS=$(echo "$ENI_ROWS" | cut -f 1)
+  TARGETS="$ENIS $(echo "$GATEWAY_ROWS" | cut -f 1)"
   ROUTES=$(routes)
   [ -n "$ROUTES" ] || fail "No route leads to $CLUSTER or to a gateway of its bypass. Check the clients' route tables."
+
+  # Stop if clients would leave the egress filter or a firewall. Those that an earlier bypass has taken around it do not count.
+  LOSSES=
+  [[ $ENI_ROWS != *evernat:egress* || $ROUTES != *eni-* ]] || LOSSES="the egress filter of $CLUSTER"
+  FIREWALLS=$(for subnet in $(echo "$ENI_ROWS" | cut -f 2); do firewall_of "$subnet"; done | sort -u)
+  if [ -n "$FIREWALLS" ] && goes_around "$SUBNET"; then
+    for target in $(echo "$ROUTES" | cut -d ' ' -f 3); do
+      subnet=$(echo "$GATEWAY_ROWS" | awk -v gateway="$target" '$1 == gateway {print $2}')
+      if [ -n "$subnet" ] && goes_around "$subnet"; then continue; fi
+      for firewall in $FIREWALLS; do LOSSES+="${LOSSES:+ and }$firewall"; done
+      break
+    done
+  fi
+  if [ -n "$LOSSES" ] && [ "${UNFILTERED:-}" != yes ]; then
+    echo "Nothing was changed. The clients would go around $LOSSES, and could reach any server." >&2
+    fail "To accept that, repeat these commands with this line of variables: CLUSTER=$CLUSTER SUBNET=$SUBNET UNFILTERED=yes"
+  fi
 
   # Find or create the gateway.
   GATEWAY=$(ec2 describe-nat-gateways --filter "$OWN" "Name=subnet-id,Values=$SUBNET" Name=state,Values=pending,available --query 'NatGateways[:1].NatGatewayId')

@@ -36,7 +36,7 @@ options:
       finish_bypass: Delete the gateways that a bypass has created, and remove its tag.
       to_nat_gateways: Move the egress IPs and the routes to new gateways.
   unfiltered:
-    description: Whether the user has agreed to bypass an egress filter that enforces its list.
+    description: Whether the user has agreed to go around an enforcing egress filter and a firewall.
     type: bool
     default: false
 seealso:
@@ -69,9 +69,14 @@ cluster:
   sample: cluster nat in vpc-0123456789abcdef0, eu-west-1 of account 123456789012
   version_added: 0.7.0
 question:
-  description: What to ask the user before O(unfiltered) is set. Nothing was changed.
-  returned: if the clients would bypass an egress filter
+  description: What to ask the user before O(unfiltered) is set. No client has left the filter or the firewall.
+  returned: if the clients would go around an egress filter or a firewall
   type: str
+refusal:
+  description: The error to show if the user does not agree.
+  returned: with RV(question)
+  type: str
+  version_added: 0.8.0
 """
 
 # The implementation is in plugins/action/nat_gateway_move.py.

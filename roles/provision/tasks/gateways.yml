@@ -8,7 +8,7 @@
     operation: "{{ __provision_operation }}"
   register: __provision_moved
 
-- name: Bypass the egress filter
+- name: Go around the egress filter or a firewall
   when: __provision_moved.question is defined
   block:
     # Without a terminal, the answer is empty.
@@ -19,10 +19,10 @@
 
     - name: Stop without confirmation
       ansible.builtin.fail:
-        msg: Nothing was changed, because the clients would bypass the egress filter. To accept that, type yes, or pass -e bypass_unfiltered=true.
+        msg: "{{ __provision_moved.refusal }}"
       when: __provision_answer.user_input | default('') | trim | lower not in ['y', 'yes']
 
-    - name: Change the NAT gateways and routes without the filter
+    - name: Change the NAT gateways and routes after the confirmation
       evernat.aws.nat_gateway_move:
         operation: "{{ __provision_operation }}"
         unfiltered: true

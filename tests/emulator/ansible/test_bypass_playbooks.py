@@ -5,11 +5,16 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 
+from lab.account import make_subnet
 from lab.aws.settings import DEBIAN_13_AMI
+from tests.support.docs import manual
+from tests.support.docs.shell import paste
 from tests.support.emulator.emulated_site import Site
+from tests.support.terraform.tofu import install_aws_cli
 
 pytestmark = pytest.mark.slow
 
@@ -50,3 +55,47 @@ def test_the_inventory_of_a_filtered_terraform_cluster(site: Site) -> None:
     site.ec2.associate_address(AllocationId=egress_ip, NetworkInterfaceId=eni)
     play("finish_bypass")
     assert [each["AllocationId"] for each in site.ec2.describe_addresses()["Addresses"]] == [egress_ip]
+
+
+@pytest.mark.parametrize("order", [("playbook", "script"), ("script", "playbook")], ids="-".join)
+def test_consent_to_leave_the_filter_and_a_firewall_holds_for_both_tools(site: Site, order: tuple[str, str]) -> None:
+    ec2, account = site.ec2, site.account
+    default = {"DestinationCidrBlock": "0.0.0.0/0"}
+    endpoint = ec2.create_vpc_endpoint(
+        VpcId=account.vpc_id,
+        VpcEndpointType="GatewayLoadBalancer",
+        ServiceName="firewall",
+        SubnetIds=[account.public_subnet_id],
+    )["VpcEndpoint"]["VpcEndpointId"]
+    inspected, table = make_subnet(ec2, account.vpc_id, "10.0.77.0/24", site.aws.settings.zone)
+    ec2.create_route(RouteTableId=table, VpcEndpointId=endpoint, **default)
+    eni = ec2.create_network_interface(SubnetId=inspected)["NetworkInterface"]["NetworkInterfaceId"]
+    tags = [{"Key": "evernat:pair", "Value": "nat"}, {"Key": "evernat:egress", "Value": "enforce"}]
+    ec2.create_tags(Resources=[eni], Tags=tags)
+    ec2.create_route(RouteTableId=account.private_route_table_id, NetworkInterfaceId=eni, **default)
+
+    def playbook(refusal: str = "") -> str:
+        options = ["provision_name=nat", f"bypass_subnet_ids={account.public_subnet_id}"]
+        options += re.findall(r"or pass -e (\w+=\w+)", refusal)
+        return site.operator.playbook("evernat.aws.bypass", "-e", " ".join(options), check=False).output
+
+    def script(refusal: str = "") -> str:
+        advised = re.findall("this line of variables: (CLUSTER=.*)", refusal)
+        inputs = next(iter(advised), f"CLUSTER=nat SUBNET={account.public_subnet_id}")
+        variables = {**site.operator.environment, "PATH": f"{install_aws_cli().parent}:/usr/bin:/bin"}
+        return paste(f"{inputs}\n" + manual.script("cli").partition("\n")[2], site.work, variables).output
+
+    first, second = ({"playbook": playbook, "script": script}[each] for each in order)
+    mark = site.aws.calls.mark()
+    refusal = first()
+    assert re.search(f"Nothing was changed. .*egress filter of nat.*{endpoint}", refusal)
+    assert site.writes(mark) == []
+
+    first(refusal)
+    [gateway] = ec2.describe_nat_gateways()["NatGateways"]
+    routes = site.aws.snapshot().route_tables[account.private_route_table_id].routes
+    assert gateway["NatGatewayId"] in [each.target_id for each in routes]
+    for repeat in (second, first):
+        output = repeat()
+        assert gateway["NatGatewayAddresses"][0]["PublicIp"] in output
+        assert "To accept that" not in output

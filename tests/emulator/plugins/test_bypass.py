@@ -196,7 +196,8 @@ def test_a_bypass_goes_around_a_firewall_only_on_request_and_says_so(account: Ga
         account.gateway(0)
 
     assert (account.moved()["warnings"], account.zones_in_use(), len(account.gateways())) == ([], [0] * 3, 2)
-    for options in ({"bypass_gateway_ids": direct}, {"bypass_subnet_ids": account.subnets[2]}, {}):
+    accepted = {"bypass_gateway_ids": direct, "bypass_unfiltered": True}
+    for options in (accepted, {"bypass_subnet_ids": account.subnets[2]}, {}):
         assert f"through {endpoint}, but" in account.moved(**options)["warnings"][0]
     assert (account.moved(bypass_subnet_ids=account.subnets[0])["warnings"], account.zones_in_use()) == ([], [0] * 3)
 

@@ -8,58 +8,22 @@ import re
 
 import pytest
 
-from lab.account import make_subnet
-from lab.aws import Fault
 from tests.support.snapshots.gateways import Gateways, account, aws
 from tests.support.snapshots.migration import DEFAULT
+from tests.support.snapshots.uplinks import (
+    ADDED,
+    add_subnet,
+    deny,
+    fill_quota,
+    firewall,
+    internet,
+    reroute,
+    table,
+    transit,
+    vpn,
+)
 
 __all__ = ["account", "aws"]
-ADDED = 3  # the number of the first subnet that a test adds
-
-
-def table(account: Gateways, number: int) -> str:
-    return account.aws.snapshot().subnets[account.subnets[number]].route_table_id
-
-
-def internet(account: Gateways) -> dict[str, str]:
-    return {"GatewayId": account.ec2.describe_internet_gateways()["InternetGateways"][0]["InternetGatewayId"]}
-
-
-def transit(account: Gateways) -> dict[str, str]:
-    return {"TransitGatewayId": account.ec2.create_transit_gateway()["TransitGateway"]["TransitGatewayId"]}
-
-
-def vpn(account: Gateways) -> dict[str, str]:
-    gateway = account.ec2.create_vpn_gateway(Type="ipsec.1")["VpnGateway"]["VpnGatewayId"]
-    account.ec2.attach_vpn_gateway(VpcId=account.vpc.vpc_id, VpnGatewayId=gateway)
-    return {"GatewayId": gateway}
-
-
-def firewall(account: Gateways) -> dict[str, str]:
-    place = {"VpcId": account.vpc.vpc_id, "SubnetIds": [account.subnets[1]]}
-    created = account.ec2.create_vpc_endpoint(VpcEndpointType="GatewayLoadBalancer", ServiceName="firewall", **place)
-    return {"VpcEndpointId": created["VpcEndpoint"]["VpcEndpointId"]}
-
-
-def reroute(account: Gateways, number: int, target: dict[str, str], *destinations: str) -> None:
-    """Replace a public subnet's default route with routes to these destinations."""
-    table_id = table(account, number)
-    account.ec2.delete_route(RouteTableId=table_id, **DEFAULT)
-    for each in destinations:
-        key = "DestinationIpv6CidrBlock" if ":" in each else "DestinationCidrBlock"
-        account.ec2.create_route(RouteTableId=table_id, **{key: each}, **target)
-
-
-def add_subnet(account: Gateways, target: dict[str, str], zone: str = "a", destination: str = "0.0.0.0/0") -> int:
-    number = len(account.subnets)
-    subnet, table_id = make_subnet(account.ec2, account.vpc.vpc_id, f"10.0.{77 + number}.0/24", f"eu-west-1{zone}")
-    account.ec2.create_route(RouteTableId=table_id, DestinationCidrBlock=destination, **target)
-    account.subnets = [*account.subnets, subnet]
-    return number
-
-
-def fill_quota(account: Gateways) -> None:
-    account.aws.settings.elastic_ip_quota = len(account.elastic_ips())
 
 
 def assert_silent(account: Gateways, number: int, **options: str) -> None:
@@ -150,7 +114,8 @@ def test_a_misrouted_cluster_subnet_is_named_with_a_way_out(account: Gateways) -
     reroute(account, 0, next_hop, "0.0.0.0/0")
     advised = assert_warns(account, 0, next_hop)
     fill_quota(account)
-    account.moved(bypass_subnet_ids=advised)
+    assert next_hop["TransitGatewayId"] in account.moved(bypass_subnet_ids=advised)["question"]
+    account.moved(bypass_subnet_ids=advised, bypass_unfiltered=True)
     assert account.targets() == [working] * 3
 
 
@@ -186,10 +151,6 @@ def test_an_existing_gateway_behind_the_clusters_transit_gateway_is_used(account
 def remove_default_routes(account: Gateways) -> None:
     for number in range(3):
         reroute(account, number, {})
-
-
-def deny(action: str):
-    return lambda account: account.aws.faults.add(Fault("error", action, code="UnauthorizedOperation"))
 
 
 @pytest.mark.parametrize(

@@ -26,9 +26,8 @@ def with_warnings(root: Deployment) -> None:
 
 def bypass(root: Deployment, name: str, subnet_id: str) -> tuple[str, str]:
     """Run the runbook's commands, and return the IDs of the bypass and of its gateway."""
-    script = (
-        manual.script("cli").replace("CLUSTER=nat", f"CLUSTER={name}").replace("subnet-0123456789abcdef0", subnet_id)
-    )
+    inputs = f"CLUSTER={name} SUBNET={subnet_id} UNFILTERED=yes\n"
+    script = inputs + manual.script("cli").partition("\n")[2]
     output = root.tofu.shell(script)
     found = re.search(r"Bypass (\w+) uses (nat-\w+), with the address \d", output)
     assert found, output

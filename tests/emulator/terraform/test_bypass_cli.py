@@ -114,6 +114,20 @@ class Account:
     def addresses(self) -> set[str]:
         return {each["AllocationId"] for each in self.ec2.describe_addresses()["Addresses"]}
 
+    def add_firewall(self) -> dict[str, str]:
+        place = {"VpcId": self.vpc.vpc_id, "SubnetIds": self.public[:1]}
+        created = self.ec2.create_vpc_endpoint(VpcEndpointType="GatewayLoadBalancer", ServiceName="firewall", **place)
+        return {"VpcEndpointId": created["VpcEndpoint"]["VpcEndpointId"]}
+
+    def set_uplink(self, subnet: str, target: dict[str, str]) -> None:
+        table = self.aws.snapshot().subnets[subnet].route_table_id
+        self.ec2.delete_route(RouteTableId=table, **DEFAULT)
+        self.ec2.create_route(RouteTableId=table, **DEFAULT, **target)
+
+    def accept(self, refused: Result) -> Result:
+        """Repeat a bypass as its refusal advises."""
+        return self.paste("cli", re.search("with this line of variables: (CLUSTER=.*)", refused.output)[1])
+
     def add_gateway(self) -> str:
         """Create a gateway of the user's own."""
         address = self.ec2.allocate_address()["AllocationId"]
@@ -170,6 +184,51 @@ def test_the_gateway_and_its_address_get_the_tags_that_an_organization_requires(
         ec2.replace_route(RouteTableId=table, NetworkInterfaceId=eni, **DEFAULT)
     assert account.finish().status == 0
     assert (ec2.describe_nat_gateways()["NatGateways"][0]["State"], account.addresses()) == ("deleted", kept)
+
+
+def test_the_filter_and_a_firewall_need_consent_once(account: Account) -> None:
+    routes, (inspected, direct), endpoint = [*account.routes()], account.public, account.add_firewall()
+    account.ec2.create_tags(Resources=account.enis, Tags=[{"Key": "evernat:egress", "Value": "enforce"}])
+    account.set_uplink(inspected, endpoint)
+    refused = account.bypass(direct)
+    account.assert_refused(refused, f"go around the egress filter of nat and {endpoint['VpcEndpointId']},")
+    account.assert_bypassed(account.accept(refused), direct, routes)
+    account.assert_bypassed(account.bypass(direct), direct, routes)
+    assert account.writes == []
+
+
+@pytest.mark.slow
+def test_consent_lasts_for_one_bypass_and_not_for_the_shell(account: Account) -> None:
+    routes, (first, second) = [*account.routes()], account.public
+    account.ec2.create_tags(Resources=account.enis, Tags=[{"Key": "evernat:egress", "Value": "enforce"}])
+    account.assert_bypassed(account.bypass(f"{first} UNFILTERED=yes"), first, routes)
+    account.assert_bypassed(account.bypass(second), second, routes)
+
+    account.ec2.replace_route(RouteTableId=account.tables[0], NetworkInterfaceId=account.enis[0], **DEFAULT)
+    shipped = manual.script("cli").partition("\n")[0].replace("subnet-0123456789abcdef0", first)
+    account.assert_refused(account.paste("cli", f"UNFILTERED=yes\n{shipped}"), "go around the egress filter of nat,")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("layout", ["deleted endpoint", "transit gateway", "two halves", "main table"])
+def test_each_kind_of_firewall_needs_consent(account: Account, layout: str) -> None:
+    ec2, (inspected, direct), target = account.ec2, account.public, account.add_firewall()
+    [table] = ec2.describe_route_tables(Filters=[{"Name": "association.subnet-id", "Values": [inspected]}])[
+        "RouteTables"
+    ]
+    if layout == "transit gateway":
+        target = {"TransitGatewayId": ec2.create_transit_gateway()["TransitGateway"]["TransitGatewayId"]}
+    if layout == "two halves":
+        for half in ("0.0.0.0/1", "128.0.0.0/1"):
+            ec2.create_route(RouteTableId=table["RouteTableId"], DestinationCidrBlock=half, **target)
+    elif layout == "main table":
+        ec2.disassociate_route_table(AssociationId=table["Associations"][0]["RouteTableAssociationId"])
+        ec2.create_route(RouteTableId=account.aws.snapshot().subnets[inspected].route_table_id, **DEFAULT, **target)
+    else:
+        account.set_uplink(inspected, target)
+    if layout == "deleted endpoint":
+        ec2.delete_vpc_endpoints(VpcEndpointIds=[*target.values()])
+    account.assert_refused(account.bypass(direct), f"go around {''.join(target.values())},")
 
 
 @pytest.mark.slow

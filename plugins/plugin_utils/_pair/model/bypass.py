@@ -20,11 +20,13 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import b
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.clients import Clients
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity, Selector
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import SUBNETS, Identity, Selector
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import format_tables
 
 AwsObject = Mapping[str, Any]
 RESERVED_TAG_PREFIXES = ("aws:", "evernat:")
+HALVES = ("0.0.0.0/1", "128.0.0.0/1")  # their routes override the default route
 
 
 class Request(NamedTuple):
@@ -33,6 +35,7 @@ class Request(NamedTuple):
     cluster: Selector
     table_ids: Sequence[str] = ()  # the client route tables of the cluster's settings
     table_tags: Mapping[str, Any] = {}  # selects further ones
+    cluster_subnet_tags: Mapping[str, Any] = {}  # provision_subnet_tags
     named_table_ids: Sequence[str] = ()  # bypass_route_table_ids
     gateway_ids: Sequence[str] = ()
     subnet_ids: Sequence[str] = ()  # for new gateways
@@ -46,6 +49,10 @@ class Request(NamedTuple):
 class Choice(NamedTuple):
     gateways: Sequence[AwsObject]  # available or pending
     subnet_ids: Sequence[str]  # each needs a new gateway
+
+    @property
+    def places(self) -> list[AwsObject]:
+        return [*self.gateways, *({"SubnetId": each} for each in self.subnet_ids)]
 
 
 @dataclass(frozen=True)
@@ -70,6 +77,16 @@ class Bypass:
         found = {key: value for each in self.clients.interfaces for key, value in tags_of(each).items()}
         inherited = {key: value for key, value in found.items() if not key.startswith(RESERVED_TAG_PREFIXES)}
         return {**inherited, **{str(key): str(value) for key, value in self.request.tags.items()}}
+
+    @cached_property
+    def _own_subnets(self) -> list[str]:
+        """The subnets of the cluster's ENIs, or those of its settings if the ENIs were deleted."""
+        if self.clients.interfaces:
+            return [each["SubnetId"] for each in self.clients.interfaces]
+        tags = self.request.cluster_subnet_tags
+        by_tags = tagged(self.subnets, tags) if tags else []
+        by_id = [each.resource_id for each in self.request.cluster.references if each.kind == SUBNETS]
+        return [each for each in by_id if each in self._zones] + [each["SubnetId"] for each in by_tags]
 
     @cached_property
     def egress_ips(self) -> list[AwsObject]:
@@ -164,24 +181,28 @@ class Bypass:
 
     @property
     def last_resort(self) -> list[AwsObject]:
-        """The gateways that may not reach the internet, for the case that no chosen one becomes available.
+        """The gateways with a doubtful uplink or another middlebox, for the case that no chosen one becomes available.
 
         If there is nothing else to choose, `choice` has such gateways from the start, including pending ones.
         """
         if self.request.names_targets:
             return []
         accepted = self._with_accepted_uplink(self._usable_gateways)
+        preferred = [each for each in accepted if not self.skips_firewall(each)]
         return [
             each
             for each in self._usable_gateways
-            if each not in accepted and each["State"] == gateways.AVAILABLE and not self._skips_firewall(each)
+            if each not in preferred and each["State"] == gateways.AVAILABLE
+            if self._firewall_of(each) or not self.firewalls
         ]
 
     def _default_choice(self, usable: Sequence[AwsObject]) -> Choice:
         subnet_ids = self._default_subnets()
-        if inspected := [each for each in subnet_ids if not self._skips_firewall({"SubnetId": each})]:
-            subnet_ids = inspected
-            usable = [each for each in usable if not self._skips_firewall(each)]
+        inspected_subnets = [each for each in subnet_ids if not self.skips_firewall({"SubnetId": each})]
+        inspected_gateways = [each for each in usable if not self.skips_firewall(each)]
+        if inspected_subnets or any(each["State"] == gateways.AVAILABLE for each in inspected_gateways):
+            subnet_ids = inspected_subnets
+            usable = inspected_gateways
         by_default = [each for each in self.own_gateways if each.get("SubnetId") in subnet_ids]
         if any(each["State"] == gateways.AVAILABLE and each not in by_default for each in usable):
             return Choice(usable, [])
@@ -219,7 +240,7 @@ class Bypass:
     @cached_property
     def _usable_subnets(self) -> list[str]:
         """The subnets in which a gateway would work. The cluster's own come first, and unverified uplinks last."""
-        own = [each["SubnetId"] for each in self.clients.interfaces]
+        own = self._own_subnets
         usable = [
             each
             for each in self.subnets
@@ -301,7 +322,7 @@ class Bypass:
 
     def _with_accepted_uplink(self, candidates: Sequence[AwsObject]) -> list[AwsObject]:
         """Return the gateways that reach the internet directly, through a firewall, or as the cluster does."""
-        accepted = {"", *map(self.unverified_uplink, self.clients.interfaces)}
+        accepted = {"", *(self.unverified_uplink({"SubnetId": each}) for each in self._own_subnets)}
         return [each for each in candidates if self.unverified_uplink(each) in accepted]
 
     @property
@@ -319,20 +340,43 @@ class Bypass:
     @cached_property
     def firewalls(self) -> list[str]:
         """The middleboxes between the cluster and the internet gateway."""
-        return sorted({*map(self._firewall_of, self.clients.interfaces)} - {""})
+        return sorted({self._firewall_of({"SubnetId": each}) for each in self._own_subnets} - {""})
 
-    @property
-    def uninspected_targets(self) -> list[str]:
-        """The chosen gateways, and subnets for new ones, whose traffic would go around the cluster's firewalls."""
-        places = [*self.choice.gateways, *({"SubnetId": each} for each in self.choice.subnet_ids)]
-        return [each.get("NatGatewayId") or each["SubnetId"] for each in places if self._skips_firewall(each)]
+    def skips_firewall(self, place: AwsObject) -> bool:
+        """Return whether a gateway or a subnet sends around the cluster's firewalls.
 
-    def _skips_firewall(self, place: AwsObject) -> bool:
-        return bool(self.firewalls) and not self._firewall_of(place)
+        A firewall has an endpoint in each AZ, so any endpoint counts as the same firewall. No other middlebox does.
+        """
+        own = self._firewall_of(place)
+        if _is_endpoint(own):
+            return bool(self.firewalls) and not any(map(_is_endpoint, self.firewalls))
+        return bool(self.firewalls) and own not in self.firewalls
+
+    def firewalls_left(self, route: Route, place: AwsObject) -> list[str]:
+        """Return the middleboxes that a route's clients would newly go around through a gateway or a subnet."""
+        in_front = [str(route.target)] if _is_endpoint(route.target) else []  # only a blackhole is moved
+        current = self.clients.gateway_of(route)
+        has_left = bool(current) and self._has_internet_route(current) and self.skips_firewall(current)
+        behind = self.firewalls if self.skips_firewall(place) and not has_left else []
+        return [*in_front, *behind]
+
+    def detour(self, targets: Mapping[Route, AwsObject]) -> dict[Route, AwsObject]:
+        """Return those of the routes and their new targets that would leave a firewall."""
+        return {route: place for route, place in targets.items() if self.firewalls_left(route, place)}
+
+    def targets_among(self, places: Sequence[AwsObject]) -> dict[Route, AwsObject]:
+        """Return the nearest of these gateways or subnets for each route to move."""
+        return {route: self.nearest(route, places) for route in self.routes_to_move if places}
 
     def _firewall_of(self, place: AwsObject) -> str:
-        """Return the middlebox of a gateway, an ENI or a subnet."""
-        return routes.middlebox(self._routes_of(place))
+        """Return the middlebox of a gateway or a subnet."""
+        own = self._routes_of(place)
+        halves = [
+            {**each, "DestinationCidrBlock": routes.DEFAULT_ROUTE_CIDR}
+            for each in own
+            if routes.destination(each) in HALVES
+        ]
+        return next(filter(None, (routes.middlebox([each]) for each in halves)), routes.middlebox(own))
 
     # --- validation
 
@@ -390,3 +434,7 @@ class Bypass:
                 " Name the cluster's tables, and repeat the command:"
                 f" -e bypass_route_table_ids={','.join(route.table_id for route in unrecorded)}"
             )
+
+
+def _is_endpoint(target: str) -> bool:
+    return target.startswith(routes.FIREWALL_ID_PREFIX)

@@ -87,27 +87,30 @@ class Start:
 
     new_id: identifies the bypass if it takes routes from the cluster. Terraform's `end_bypass` therefore never ends a
         later one.
+    may_leave_firewall: whether the user has accepted that. If not, the routes that would do so stay, in `withheld`.
     """
 
-    def __init__(self, found: Bypass, new_id: str) -> None:
+    def __init__(self, found: Bypass, new_id: str, may_leave_firewall: bool) -> None:
         self.found = found
         self.rerouting = reroute.Rerouting(found.clients)
         is_continued = found.clients.bypass_id and found.clients.routes == found.clients.bypassed_routes
         self.id = found.clients.bypass_id if is_continued else new_id
         self.billed = [gateways.describe(each) for each in found.own_gateways]  # what a bypass has created
         self.warnings: list[str] = []
-        if found.uninspected_targets:
-            self.warnings.append(
-                f"The cluster sends its traffic through {' and '.join(found.firewalls)}, but traffic through"
-                f" {' and '.join(found.uninspected_targets)} goes around that, so no firewall inspects it. If the"
-                " cluster's path works, repeat the command with a subnet on that path in bypass_subnet_ids."
-            )
+        self.withheld: dict[Route, AwsObject] = {}
+        self.has_begun = False  # whether the run has got beyond failed allocations
+        self._may_leave_firewall = may_leave_firewall
         self._last_resort = found.last_resort
         self.lacks_gateway = False  # whether the run has failed because no gateway became available
 
     def steps(self) -> Plan:
         found = self.found
         addresses = yield from self._obtain_addresses(found.choice.subnet_ids if found.routes_to_move else [])
+        if not (addresses or found.choice.gateways):
+            self._withhold(found.targets_among(self._last_resort))
+        if self.withheld:
+            return
+        self.has_begun = True
         yield from self._mark()
         if found.routes_to_move:
             created = yield from self._create(addresses)
@@ -257,9 +260,13 @@ class Start:
 
     def _write(self, routes: Sequence[Route], available: Sequence[AwsObject]) -> Plan:
         targets = {route: self.found.nearest(route, available) for route in routes}
-        yield from self.rerouting.write(
-            {route: gateway for route, gateway in targets.items() if not gateways.leads_to(route, gateway)}
-        )
+        changes = {route: gateway for route, gateway in targets.items() if not gateways.leads_to(route, gateway)}
+        self._withhold(changes)
+        yield from self.rerouting.write({route: each for route, each in changes.items() if route not in self.withheld})
+
+    def _withhold(self, targets: Mapping[Route, AwsObject]) -> None:
+        if not self._may_leave_firewall:
+            self.withheld.update(self.found.detour(targets))
 
 
 def finish(found: Bypass, rerouting: reroute.Rerouting) -> Plan:
