@@ -59,6 +59,7 @@ def test_the_inventory_of_a_filtered_terraform_cluster(site: Site) -> None:
 
 @pytest.mark.parametrize("order", [("playbook", "script"), ("script", "playbook")], ids="-".join)
 def test_consent_to_leave_the_filter_and_a_firewall_holds_for_both_tools(site: Site, order: tuple[str, str]) -> None:
+    site.fill()
     ec2, account = site.ec2, site.account
     default = {"DestinationCidrBlock": "0.0.0.0/0"}
     endpoint = ec2.create_vpc_endpoint(
@@ -82,7 +83,11 @@ def test_consent_to_leave_the_filter_and_a_firewall_holds_for_both_tools(site: S
     def script(refusal: str = "") -> str:
         advised = re.findall("this line of variables: (CLUSTER=.*)", refusal)
         inputs = next(iter(advised), f"CLUSTER=nat SUBNET={account.public_subnet_id}")
-        variables = {**site.operator.environment, "PATH": f"{install_aws_cli().parent}:/usr/bin:/bin"}
+        variables = {
+            **site.operator.environment,
+            "PATH": f"{install_aws_cli().parent}:/usr/bin:/bin",
+            "AWS_DEFAULT_REGION": site.aws.settings.region,
+        }
         return paste(f"{inputs}\n" + manual.script("cli").partition("\n")[2], site.work, variables).output
 
     first, second = ({"playbook": playbook, "script": script}[each] for each in order)

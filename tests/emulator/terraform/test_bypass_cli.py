@@ -232,6 +232,17 @@ def test_each_kind_of_firewall_needs_consent(account: Account, layout: str) -> N
 
 
 @pytest.mark.slow
+def test_a_bypass_behind_the_firewall_is_no_consent_to_leave_it(account: Account) -> None:
+    endpoint, gateway = account.add_firewall(), account.add_gateway()
+    account.set_uplink(account.public[0], endpoint)
+    label = {"Key": "evernat:gateway-for", "Value": f"nat in {account.vpc.vpc_id}"}
+    account.ec2.create_tags(Resources=[gateway], Tags=[label])
+    for table in account.tables:
+        account.ec2.replace_route(RouteTableId=table, NatGatewayId=gateway, **DEFAULT)
+    account.assert_refused(account.bypass(account.public[1]), f"go around {endpoint['VpcEndpointId']},")
+
+
+@pytest.mark.slow
 def test_wrong_inputs_change_nothing(account: Account) -> None:
     subnet = account.public[0]
     account.assert_refused(account.bypass(account.vpc.private_subnet_id), "is not public")
