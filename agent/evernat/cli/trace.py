@@ -51,6 +51,10 @@ NAMES_UNTESTED = (
     "Only the handshake was tested. The egress filter may refuse the name: see journalctl -t evernat-egress"
 )
 FIX_ON_NODE = "run evernat-router apply: it also removes what other tools have added to evernat's rules"
+FIX_IN_CHAIN = (
+    "remove or narrow the rule or policy that drops them, on every node; "
+    "it may come from firewalld, ufw, a hardened image or an agent"
+)
 FIX_IN_AWS = "check the network ACL of this node's subnet, its route to the internet gateway and the Elastic IP"
 
 
@@ -257,15 +261,20 @@ def _explain(stage: str, config: LinkConfig, client: str, server: str) -> Blocke
     chains = foreign_rules.blocking_chains(NETFILTER_HOOKS)
     if not chains:
         return Blocker(f"{what}: this node drops them", FIX_ON_NODE)
+    return _in_chains(what, chains)
+
+
+def _in_chains(what: str, chains: Sequence[str]) -> Blocker:
     named = " or ".join(f"'{chain}'" for chain in chains)
-    remedy = "accept forwarded packets in it, or remove it: it comes from firewalld, ufw, a hardened image or an agent"
-    return Blocker(f"{what}: the chain {named} drops them", remedy)
+    return Blocker(f"{what}: the chain {named} drops them", FIX_IN_CHAIN)
 
 
 def _explain_nat64(stage: str) -> Blocker:
     what = "NAT64 connections do not leave this node" if stage == syn_probe.NOT_FORWARDED else "NAT64 replies are lost"
     if problem := translator.probe(TRANSLATOR_SECONDS):
         return Blocker(f"{what}: {problem}", fix_phrases.RESTORE_NAT64)
+    if chains := foreign_rules.blocking_chains(NETFILTER_HOOKS, foreign_rules.IPV4_AND_IPV6):
+        return _in_chains(what, chains)
     remedy = f"run evernat-router apply, and let your own firewall forward IPv6 and IPv4 through {translator.DEVICE}"
     return Blocker(f"{what}: a route or a firewall rule on this node drops them", remedy)
 

@@ -4,19 +4,22 @@
 
 from __future__ import annotations
 
+import json
 import time
 
+from lab.cluster import wait_for
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.problems import INSTALL
-from tests.support.e2e.topologies import BOTH
-
-pytestmark = BOTH
+from tests.support.e2e.topologies import BOTH, ENI_ONLY
 
 CHECK_DURING_RELOAD = """
 evernat-around sh -c 'nft flush ruleset; echo flushed; sleep 2' | { read -r _ && evernat-router check; }
 """
+BURST = "for each in $(seq 130); do iptables -A FORWARD -d 192.0.2.$each -p tcp --dport 25 -j DROP; sleep 0.15; done"
+REMOVE_BURST = "for each in $(seq 130); do iptables -D FORWARD -d 192.0.2.$each -p tcp --dport 25 -j DROP; done"
 
 
+@BOTH
 def test_the_pairs_rules_are_there_whatever_is_done_to_nftables(pair: PairUnderTest) -> None:
     holder = pair.holder
     pair.run(holder, "sh", "-c", INSTALL, timeout=180)
@@ -33,7 +36,30 @@ def test_the_pairs_rules_are_there_whatever_is_done_to_nftables(pair: PairUnderT
     assert survived == made, record.died()
 
 
+@BOTH
 def test_a_check_waits_for_a_firewall_reload(pair):
     """A monitor that finds the rules flushed after its repair causes a failover."""
     pair.run(pair.holder, "sh", "-c", INSTALL, timeout=180)
     assert pair.run(pair.holder, "sh", "-c", CHECK_DURING_RELOAD) == ""
+
+
+@ENI_ONLY
+def test_a_burst_of_rules_applies_without_a_failover_or_a_warning(pair: PairUnderTest) -> None:
+    holder = pair.holder
+    began = pair.run(holder, "date", "+%s").strip()
+    try:
+        with pair.moves() as moves, pair.traffic() as traffic:
+            pair.run(holder, "sh", "-c", BURST, timeout=180)
+
+            def last_rule() -> str:
+                return pair.run(holder, "iptables", "-S", "FORWARD").splitlines()[-1]
+
+            wait_for("the next monitor", lambda: last_rule() == "-A FORWARD -j evernat-accept", 30, last_rule)
+            status = json.loads(pair.run(holder, "evernat", "status", "--json", check=False))
+            record = traffic.stop()
+        journal = pair.run(holder, "journalctl", "--since", f"@{began}", "--output", "cat")
+    finally:
+        pair.run(holder, "sh", "-c", REMOVE_BURST, timeout=180)
+    assert (moves, record.lost, status["troubles"]) == ([], 0, [])
+    assert "corrected=" in journal
+    assert [line for line in journal.splitlines() if "repaired=" in line or "Unexpected result" in line] == []

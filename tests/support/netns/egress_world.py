@@ -105,8 +105,9 @@ class World:
             "__router_egress_exemption": self.folder / "exemption",
             "__router_egress_revoke": shlex.join(revoke),
             "__router_wanted": {"replication": True, "mark": 0x45},
+            "family": "ip",
         }
-        for name in ("egress.rules", "egress.sh"):
+        for name in ("egress.rules", "egress.sh", "iptables.sh"):
             (self.folder / "next").write_text(TEMPLATES.get_template(f"{name}.j2").render(variables) + "\n")
             (self.folder / "next").replace(self.folder / name)
         if not (self.folder / "egress.json").exists():
@@ -114,7 +115,8 @@ class World:
 
     def host(self, script: str) -> str:
         """Run a script on the node, with the functions of egress.sh.j2."""
-        return self.path.shell("host", f'missing() {{ echo "$1"; }}; . {self.folder}/egress.sh; {script}').stdout
+        functions = f'missing() {{ echo "$1"; }}; . {self.folder}/iptables.sh; . {self.folder}/egress.sh'
+        return self.path.shell("host", f"{functions}; {script}").stdout
 
     def attempt(self, argv: list[str], http3: bool = False) -> str:
         root = ["chroot", str(image.ensure("trixie"))] if http3 else []

@@ -10,6 +10,7 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
 
+from lab import ROOT
 from tests.support.netns.data_path import ENI_ADDRESS, ENI_MAC, write
 from tests.support.netns.nat64_vpc import IPV6_CIDRS, IPV6_SPOKE_CIDR
 from tests.support.netns.small_vpc import CLIENT_CIDRS, PUBLIC_IPS, SPOKE_CIDR, ZONES
@@ -61,7 +62,7 @@ def render(cluster: dict[str, Any], folder: Path, **views: dict[str, Any]) -> Pa
     return _write(folder, nodes)
 
 
-def render_nat64(cluster: dict[str, Any], folder: Path, **variables: object) -> Path:
+def render_nat64(cluster: dict[str, Any], folder: Path, release: Path = ROOT, **variables: object) -> Path:
     """Like `render`, with NAT64 for each zone's IPv6 network and a shared one."""
     nodes = {node["name"]: host_vars.variables(cluster, node["name"]) for node in cluster["nodes"]}
     cidrs = {PUBLIC_IPS[zone]: [IPV6_CIDRS[zone], IPV6_SPOKE_CIDR] for zone in ZONES}
@@ -71,10 +72,10 @@ def render_nat64(cluster: dict[str, Any], folder: Path, **variables: object) -> 
         node.update(router_firewall=cluster["firewall"], **variables)
         for service in node["router_services"]:
             service["client_ipv6_cidrs"] = cidrs[service["public_ip"]]
-    return _write(folder, nodes)
+    return _write(folder, nodes, release)
 
 
-def _write(folder: Path, nodes: dict[str, dict[str, Any]]) -> Path:
-    for node, command in write(folder, nodes, is_complete=True).items():
+def _write(folder: Path, nodes: dict[str, dict[str, Any]], release: Path = ROOT) -> Path:
+    for node, command in write(folder, nodes, release, is_complete=True).items():
         command.with_name("settings.json").write_text(json.dumps(nodes[node]))
     return folder

@@ -13,7 +13,18 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import cid
 from rollout import clients, cutover, decisions, launch, layout, node, readiness
 from rollout.commands import failure_reason
 from rollout.decisions import ClusterView, Step
-from rollout.model import CHECKED, PREPARED, Config, Failure, LastGood, Report, WaitCondition, load, parse_config
+from rollout.model import (
+    CHECKED,
+    PREPARED,
+    Config,
+    Failure,
+    LastGood,
+    Report,
+    Target,
+    WaitCondition,
+    load,
+    parse_config,
+)
 from rollout.rounds import build_target
 
 from lab import ROOT
@@ -484,3 +495,43 @@ def test_every_secret_setting_stays_out_of_the_inventory():
     ]
     options = [item for text in specs for item in yaml.safe_load(text)["argument_specs"]["main"]["options"].items()]
     assert {name for name, option in options if option.get("no_log")} == {*node.SECRET_VARIABLES}
+
+
+# --- a new release
+
+
+def floating(revision, collection, **options):
+    nodes = [{"name": "nat-a"}, {"name": "nat-b"}]
+    changes = {"variables": {"cluster_nodes": nodes, "cluster_name": revision}, "collection_version": collection, **options}
+    made = dataclasses.replace(config("ab", revision), **changes)
+    return Target(made, made.variables, layout.describe(nodes))
+
+
+RELEASED, UPGRADE = floating("old", "1"), floating("new", "2")
+
+
+def before_upgrade(role, **fields):
+    return running(RELEASED, role, collection="1", **fields)
+
+
+def test_no_instance_applies_a_new_release_before_the_active_one_has_checked_it():
+    standby = before_upgrade("standby")
+    assert steps(UPGRADE, RELEASED, a=before_upgrade("active"), b=standby) == {"a": Step.CHECK, "b": Step.WAIT}
+    checked = before_upgrade("active", stage=CHECKED, stage_of="new")
+    assert steps(UPGRADE, RELEASED, a=checked, b=standby) == {"a": Step.WAIT, "b": Step.APPLY_IN_TURN}
+
+
+@pytest.mark.parametrize("wanted", [floating("new", "2", hand_over=True), floating("new", "1")])
+def test_a_hand_over_or_a_changed_setting_waits_for_no_check(wanted):
+    found = steps(wanted, RELEASED, a=before_upgrade("active"), b=before_upgrade("standby"))
+    assert found == {"a": Step.WAIT, "b": Step.APPLY_IN_TURN}
+
+
+@pytest.mark.parametrize("wanted", [RELEASED, UPGRADE])
+def test_a_replacement_joins_although_the_release_is_unchecked(wanted):
+    assert steps(wanted, RELEASED, a=before_upgrade("active"), b=Report())["b"] == Step.JOIN
+
+
+def test_a_refused_release_leaves_both_instances_idle():
+    found = steps(RELEASED, RELEASED, a=before_upgrade("active", failed="new"), b=before_upgrade("standby"))
+    assert found == {"a": Step.IDLE, "b": Step.IDLE}

@@ -13,7 +13,7 @@ import math
 import time
 
 from evernat.kernel import translator
-from evernat.kernel.data_path import APPLY_SECONDS, CHECK_SECONDS, DataPath, PathError
+from evernat.kernel.data_path import APPLY_SECONDS, CHECK_SECONDS, MISPLACED, DataPath, PathError
 from evernat.pacemaker.names import NAT64_DOWN
 from evernat.state import change_marker, nat64
 from evernat.util import process
@@ -67,9 +67,10 @@ class LocalTranslator:
 
     def _read_missing(self) -> list[str]:
         try:
-            return [] if self._path.is_unchanged() else self._path.missing(Deadline(CHECK_SECONDS))
+            lines = [] if self._path.is_unchanged() else self._path.missing(Deadline(CHECK_SECONDS))
         except PathError:
             return self._missing  # a check that fails proves nothing
+        return [line for line in lines if not line.startswith(MISPLACED)]  # the monitor corrects those
 
 
 class TranslatorCheck:

@@ -13,10 +13,11 @@ from evernat.cli import move, status
 from evernat.health import fixes, metrics, snapshot, translator_state, troubles
 from evernat.health.translator_state import TranslatorState
 from evernat.kernel import netconfig, translator
-from evernat.kernel.data_path import DataPath
+from evernat.kernel.data_path import MISPLACED, DataPath
 from evernat.pacemaker.names import NAT64_DOWN
 from evernat.state.nat64 import Health
 from evernat.util.deadline import Deadline
+from tests.support.node.fixtures import but
 from tests.support.node.recorded import seen, seen_in_zones
 
 ON_ACTIVE, ON_STANDBY = ("nat64-down", "critical", "nat-a"), ("nat64", "warning", "nat-b")
@@ -95,6 +96,18 @@ def test_missing_nat64_rules_do_not_count_as_broken_ipv4(monkeypatch):
     snapshot._read_interface(state, state.settings, Deadline(60.0))
     state.nat64 = translator_state.read(state.nat64_faults)
     assert problems(state) == {ON_ACTIVE}
+
+
+@pytest.mark.parametrize("repairs", [True, False])
+def test_a_displaced_jump_is_a_problem_only_if_no_monitor_corrects_it(monkeypatch, repairs):
+    line = f"{MISPLACED}ip6tables -t filter -A FORWARD -j evernat-accept is not the last rule"
+    for name in ("read_view", "is_stopped", "faults"):
+        monkeypatch.setattr(netconfig, name, Mock(return_value=[]))
+    monkeypatch.setattr(DataPath, "is_unchanged", lambda self: False)
+    monkeypatch.setattr(DataPath, "missing", lambda self, deadline: [line])
+    state = seen()
+    snapshot._read_interface(state, but(state.settings, repair=repairs), Deadline(60.0))
+    assert (state.faults, state.nat64_faults) == ([] if repairs else [line], [])
 
 
 def test_a_deployment_is_not_the_fix_for_an_acl_that_blocks_ipv6():

@@ -79,7 +79,7 @@ def test_a_simulated_client_connection_and_its_obstacles() -> None:
     need("rules and a TUN device", "sh", "-c", "nft add table ip tried && ip tuntap add mode tun")
     told = told_by("filter_steps.py")
     assert told["stages"] == ["untranslated", "unanswered", "passed", "reply dropped", "stayed"]
-    others = ["inet other input", "inet other forward"]
+    others = ["inet other input", "inet other inner"]
     assert told["droppers"] == [[], others, ["ip strict early", *others]]
     assert (told["links"], told["rules"]) == (["ens6", ""], ["7: from 10.0.2.0/24 blackhole"])
     assert (told["snat"], told["counted"]) == ([True, False], {"left": 2})
