@@ -79,6 +79,13 @@
              | reject('equalto', '00:00:00:00:00:00') | unique | list }}
       tags: [always, check]
 
+    - name: Check the rules in FORWARD
+      ansible.builtin.import_role:
+        name: evernat.aws.router
+        tasks_from: check_forward
+        rolespec_validate: false
+      tags: [check, router]
+
     - name: Suspend the maintenance window
       ansible.builtin.import_role:
         name: evernat.aws.cluster
@@ -101,6 +108,7 @@
       ansible.builtin.import_role:
         name: evernat.aws.router
         rolespec_validate: false
+      when: __router_forward.rc | default(0) == 0  # only Terraform's hand_over continues after that check has failed
       tags: [router]
 
     - name: Configure the cluster

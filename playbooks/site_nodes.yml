@@ -31,6 +31,12 @@
         roles: [router, cluster, monitoring]
       register: __site_wanted
 
+    - name: Check the rules in FORWARD
+      ansible.builtin.import_role:
+        name: evernat.aws.router
+        tasks_from: check_forward
+        rolespec_validate: false
+
     - name: Suspend the maintenance window
       ansible.builtin.import_role:
         name: evernat.aws.cluster

@@ -5,5 +5,9 @@
 - name: Check the settings
   ansible.builtin.import_tasks: preflight.yml
 
+- name: Check the rules in FORWARD
+  ansible.builtin.include_tasks: check_forward.yml
+  when: __router_forward is not defined  # the playbook configure does it earlier
+
 - name: Set up the data path
   ansible.builtin.import_tasks: setup.yml

@@ -153,7 +153,18 @@ def _change_together(view: ClusterView) -> Decision:
     return Decision(Step.APPLY)
 
 
+def _unchecked(view: ClusterView) -> list[str]:
+    """Return the active instance of a floating ENI, until it has checked that a new release would forward there."""
+    config = view.target.config
+    if config.hand_over or layout.homes(view.target.layout):
+        return []
+    active = [name for name, report in view.reports.items() if report.role == ACTIVE]
+    return view.behind(CHECKED, [name for name in active if view.reports[name].collection != config.collection_version])
+
+
 def _change_in_turn(view: ClusterView) -> Decision:
+    if unchecked := _unchecked(view):
+        return Decision(Step.CHECK) if view.host in unchecked else _wait_for(unchecked, "to check the new release")
     order = view.in_order()
     behind = view.behind(APPLIED, order[: order.index(view.host)])
     return _wait_for(behind, "to apply the change first") if behind else Decision(Step.APPLY_IN_TURN)

@@ -180,6 +180,7 @@ class Node:
             **LOCAL_CONNECTION_VARS,
             "cluster_authkey": self._store.authkey(),
             "__cluster_waits": False,
+            "__router_hands_over": target.config.hand_over,
         }
         # Apart from the inventory, because Ansible quotes the lines around a value that it rejects.
         write_atomically(STATE_DIR / "extra.json", json.dumps(extra, indent=2).encode())

@@ -1,0 +1,52 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Test an upgrade from a release whose clients skipped the user's rules in FORWARD."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from lab.account import CLIENT_ADDRESS
+from lab.lab import QUICK_DELAYS, Lab, LabSettings
+from lab.released import also_typed
+from tests.support.e2e.names import lab_name
+from tests.support.e2e.pair_under_test import PairUnderTest
+from tests.support.e2e.released_cluster import build
+
+ALLOW_LIST = """
+iptables -P FORWARD DROP
+iptables -A FORWARD -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT
+iptables -A FORWARD -s {client} -j ACCEPT
+iptables -A FORWARD -j REJECT
+"""
+STATE = "iptables -S; cat /etc/evernat/iptables.chains /usr/local/sbin/evernat-router; find /run/evernat-deployment"
+
+
+def test_site_refuses_an_allow_list_until_it_admits_the_test_client(tmp_path: Path) -> None:
+    with Lab(LabSettings(name=lab_name("releaseforward"), delays=QUICK_DELAYS)) as lab:
+        pair = PairUnderTest(lab)
+        pair.set_variables(also_typed(lab.account))
+        build("04dfcc98", pair, tmp_path)
+        for host in lab.pair():
+            pair.run(host, "sh", "-ec", ALLOW_LIST.format(client=CLIENT_ADDRESS))
+
+        def states() -> list[str]:
+            return [pair.run(host, "sh", "-c", STATE, check=False) for host in lab.pair()]
+
+        before = states()
+        with pair.moves() as moves, pair.traffic() as traffic:
+            refused = pair.playbook("site", check=False)
+            assert "The upgrade is refused" in refused.output
+            assert states() == before
+            command = re.findall(r"`(iptables -I [^`]*)`", refused.output)[0]
+            for host in lab.pair():
+                pair.run(host, *command.split())
+            pair.playbook("site")
+            record = traffic.stop()
+        assert (moves, record.lost, record.connects_failed) == ([], 0, 0)
+        for host in lab.pair():
+            rules = pair.run(host, "iptables", "-S", "FORWARD").splitlines()
+            assert [rule.split(" -j ")[1].split()[0] for rule in rules[1:]] == [
+                "evernat-forward", "ACCEPT", "ACCEPT", "ACCEPT", "REJECT", "evernat-accept",
+            ]  # fmt: skip
