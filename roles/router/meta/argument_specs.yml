@@ -104,7 +104,7 @@ argument_specs:
         default: iptables
         description:
           - Whether the rules are written for iptables or nftables. Both do the same. After a change, the role removes the rules that it loaded before.
-          - With V(iptables), the clients' packets are accepted before your own rules in C(FORWARD). With V(nftables), your rules can drop them.
+          - Your own C(DROP) and C(REJECT) rules in C(FORWARD) apply to the clients. A C(DROP) policy blocks them only with V(nftables).
       router_fast_path:
         type: bool
         default: true
