@@ -69,7 +69,7 @@ def problems(account: Account) -> tuple[list[str], list[str]]:
     admins, clients = account.admin_cidrs, account.pair.client_cidrs
     errors += security_groups.problems(account.pair.wanted, admins, clients, account.served)
     errors += [*elastic_ips.problems(account), *instances.problems(account), *placement_group.problems(account)]
-    warnings += instances.warnings(account)
+    warnings += [*elastic_ips.warnings(account), *instances.warnings(account)]
     if account.missing:
         errors += key_pair.problems(account)
         warnings += _check_dns(account)

@@ -149,12 +149,22 @@ class Cutover:
         if not pair.is_complete() or pair.leaving:  # the private IPs are about to be reassigned
             return
         for name, address in self.listed.items():
+            if self._is_only_address_of(name, address):  # its private IP changes when a neighbor gets a route table
+                continue
             for position, other in enumerate(pair.elastic_ip_names, 1):
                 if other != name and slot_of(address) in pair.slots(other).values():
                     yield (
                         f"{address['PublicIp']} is the egress IP of {other}, but provision_elastic_ips assigns it to"
                         f" {name}. List it in position {position}."
                     )
+
+    def _is_only_address_of(self, name: str, address: JsonObject) -> bool:
+        """Return whether the clients of an egress IP use this address, because their host's ENI has no other."""
+        pair = self.pair
+        holder = slot_of(address).interface_id
+        is_on_host = len(pair.interfaces) > 1 and holder in [each.interface_id for each in pair.slots(name).values()]
+        neighbors = [each for each in pair.found["addresses"] if slot_of(each).interface_id == holder]
+        return is_on_host and neighbors == [address] and pair.carries_clients(address, name)
 
     def _obstacle(self, address: JsonObject) -> str:
         """Return why an associated address cannot move. Only the NAT that this cluster replaces may lose one."""

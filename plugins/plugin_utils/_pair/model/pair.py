@@ -148,6 +148,11 @@ class Pair(ABC):
         """Return the client route tables of an egress IP. With several addresses on one ENI, the first has them."""
         return self.route_table_ids if name == self.elastic_ip_names[0] else []
 
+    def carries_clients(self, address: JsonObject, name: str) -> bool:
+        """Return whether a route table of the egress IP `name` leads to the ENI that has this address."""
+        routes = [route for route in self.clients.routes_to_cluster if route.table_id in self.tables_of(name)]
+        return any(route.target == address.get("NetworkInterfaceId") for route in routes)
+
     def egress_ip_of(self, route: Route) -> str:
         """Return the name of the egress IP for a client route, even if its table is not listed."""
         return self.elastic_ip_names[0]
@@ -173,6 +178,10 @@ class Pair(ABC):
 
     def route_warnings(self) -> list[str]:
         """Return warnings about default routes that lead to the cluster but would not follow a failover."""
+        return []
+
+    def position_problems(self) -> list[str]:
+        """Return an error for each entry of provision_elastic_ips that a change of route tables has shifted."""
         return []
 
     def ignored_setting_warnings(self) -> list[str]:
@@ -585,6 +594,11 @@ class Pair(ABC):
     def owned_elastic_ips(self) -> list[JsonObject]:
         """The Elastic IPs that were allocated for the cluster and are released with it."""
         return [each for each in self.tagged_elastic_ips if each not in self.spare_elastic_ips]
+
+    @property
+    def idle_elastic_ips(self) -> list[JsonObject]:
+        """The allocated egress IPs that are kept for listed hosts without a route table."""
+        return []
 
     @cached_property
     def elastic_ips(self) -> dict[str, JsonObject]:

@@ -167,6 +167,34 @@ class PerZonePair(Pair):
         """The names of the egress IPs. Each is named after its home."""
         return [self.full_name(home) for home in self.homes]
 
+    @property
+    def _names_without_tables(self) -> set[str]:
+        return {*self.host_names, *self.absent_names} - {*self.elastic_ip_names}
+
+    @property
+    def idle_elastic_ips(self) -> list[JsonObject]:
+        return [each for each in self.owned_elastic_ips if name_of(each) in self._names_without_tables]
+
+    def position_problems(self) -> list[str]:
+        allocated = {name_of(each): each for each in self.owned_elastic_ips}
+        return [
+            f"provision_elastic_ips assigns {listed['PublicIp']}, which the cluster already uses, to {name}, whose"
+            f" egress IP {allocated[name]['PublicIp']} would be released. Only hosts with route_table_ids have a"
+            f" position in that list. List the egress IP of each, with {allocated[name]['PublicIp']} in position"
+            f" {position}."
+            for position, (name, listed) in enumerate(zip(self.elastic_ip_names, self.user_elastic_ips), 1)
+            if name in allocated and self._is_shifted(name, listed, allocated[name])
+        ]
+
+    def _is_shifted(self, name: str, listed: JsonObject, allocated: JsonObject) -> bool:
+        """Return whether a listed address is another host's, rather than the replacement of the allocated one."""
+        if listed.get("NetworkInterfaceId") not in self.interface_ids:
+            return False
+        if allocated.get("NetworkInterfaceId"):
+            return bool(self._names_without_tables) and self.carries_clients(allocated, name)
+        # A host that gets its table back leaves a later one without an address. An interrupted exchange does not.
+        return not all(map(self.elastic_ip, self.elastic_ip_names))
+
     def tables_of(self, name: str) -> list[str]:
         return list(self.homes[self.elastic_ip_names.index(name)]["route_table_ids"])
 

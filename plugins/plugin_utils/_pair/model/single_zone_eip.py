@@ -32,6 +32,9 @@ class SingleZoneEipPair(SingleZonePair, PerZonePair):
     def _ipv6_clients_of(self, home: JsonObject) -> list[str]:
         return self.client_ipv6_cidrs
 
+    def position_problems(self) -> list[str]:
+        return []  # there is only one position
+
     def topology_conflict(self, interface_ids: str) -> str:
         if all(name_of(each) != self.name for each in self.interfaces):
             return f"has ENIs of other hosts ({interface_ids}). List these hosts in provision_hosts"
@@ -54,9 +57,10 @@ class SingleZoneEipPair(SingleZonePair, PerZonePair):
             for name, subnet in self.subnets_of_hosts.items()
             if (each := self._own_interfaces.get(name)) and subnet not in ("", each["SubnetId"])
         ]
+        first_has_address = bool(self.elastic_ip(self.host_names[0]))
         return moved + [
-            f"{name} has the egress IP {self.elastic_ip(name)['PublicIp']}, which would be released, because only the"
+            f"{name_of(each)} has the egress IP {each['PublicIp']}, which its clients would lose, because only the"
             " first host has one with provision_failover=elastic_ip. Restore provision_hosts."
-            for name in self.host_names[1:]
-            if self.elastic_ip(name)
+            for each in self.idle_elastic_ips
+            if each.get("NetworkInterfaceId") in self.interface_ids or not first_has_address
         ]

@@ -171,8 +171,10 @@ class PairPlan(ABC):
         return []
 
     def unused(self) -> list[AwsObject]:
+        """Return the allocated Elastic IPs that the settings have given up."""
         names = (*self.pair.elastic_ip_names, *self.pair.host_address_names)
-        return [each for each in self.pair.owned_elastic_ips if name_of(each) not in names]
+        unnamed = [each for each in self.pair.owned_elastic_ips if name_of(each) not in names]
+        return [each for each in unnamed if each not in self.pair.idle_elastic_ips]
 
     def release(self, released: Iterable[AwsObject]) -> list[Plan]:
         """Return plans that release these Elastic IPs. One in use outside the cluster is only untagged."""

@@ -31,6 +31,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone i
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.cutover import Target
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
+    elastic_ips,
     enis,
     iam_policy,
     security_groups,
@@ -147,6 +148,15 @@ class PerZonePlan(PairPlan):
                 "describe_network_interfaces", {"network-interface-id": own["NetworkInterfaceId"]}, until=is_attached
             ),
         )
+
+    def routes(self, active: Mapping[str, str]) -> Plan:
+        yield from super().routes(active)
+        # An idle address would block a failover: its private IP may be the standby's for another egress IP.
+        yield [
+            elastic_ips.disassociate(f"disassociate {each['PublicIp']}, and keep it for {name_of(each)}", each)
+            for each in self.pair.idle_elastic_ips
+            if each.get("NetworkInterfaceId") in self.interfaces.values()
+        ]
 
     def _releasable_now(self) -> list[JsonObject]:
         """Return nothing: clients reassigned to another host use their old egress IP until the hosts are updated."""

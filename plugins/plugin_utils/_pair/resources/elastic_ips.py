@@ -140,7 +140,8 @@ def problems(account: Account) -> Iterator[str]:
     if repeated:
         yield f"provision_elastic_ips names {' and '.join(repeated)} more than once. List each Elastic IP once."
     elif not unmatched:  # otherwise the positions in the list are wrong
-        yield from (*cutover.problems(), *cutover.order_problems())
+        yield from cutover.problems()
+        yield from pair.position_problems() or cutover.order_problems()
     outgoing = [each for name in cutover.listed for each in cutover.outgoing(name)]
     ours = {each["PublicIp"] for each in (*pair.owned_elastic_ips, *pair.user_elastic_ips, *outgoing)}
     private_ips = (each for interface in pair.interfaces for each in interface["PrivateIpAddresses"])
@@ -156,10 +157,27 @@ def problems(account: Account) -> Iterator[str]:
     for name, address in pair.elastic_ips.items():
         own = pair.primary_interfaces if name in pair.host_address_names else pair.interface_ids
         holder = address.get("NetworkInterfaceId")
-        if holder and holder not in own and name not in cutover.incoming:
+        if holder and holder not in own and name not in cutover.incoming and address not in pair.idle_elastic_ips:
             conflicts.append(f"{address['PublicIp']} is associated with {holder}")
     if conflicts:
         yield f"The cluster's Elastic IP {', '.join(conflicts)}. Disassociate it there first."
+
+
+def warnings(account: Account) -> Iterator[str]:
+    """Yield the command that releases each idle egress IP, unless it is in use outside the cluster."""
+    for address in account.pair.idle_elastic_ips:
+        if address.get("NetworkInterfaceId") in (None, "", *account.pair.interface_ids):
+            yield (
+                f"{name_of(address)} has no route table, so its egress IP {address['PublicIp']} is unused. It stays"
+                " allocated in case you put a table back, and AWS charges for it. To give it up permanently,"
+                f" run `{_release_command(address, account.region)}` after this playbook."
+            )
+
+
+def _release_command(address: AwsObject, region: str) -> str:
+    command = f"aws ec2 release-address --region {region} --allocation-id {address['AllocationId']}"
+    border_group = release_parameters(address).get("NetworkBorderGroup")
+    return f"{command} --network-border-group {border_group}" if border_group else command
 
 
 def _quota(account: Account) -> int:
