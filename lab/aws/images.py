@@ -105,6 +105,7 @@ def respond_create(self: Any) -> ActionResult:
     world().end_dry_run()
     image = backend.create_image(instance.id, name, get("Description") or "", tag_specifications=[])
     image.state = "pending"
+    image.source_image_id = instance.image_id
     image.root_device_name, image.root_device_type = ROOT_DEVICE, "ebs"
     image.ebs_snapshot.volume.size = ROOT_GIB
     image.root_key = encryption.key_of_instance(instance)
@@ -124,6 +125,13 @@ def _finish(image: Any, instance_id: str, delay: float) -> None:
     with here.changing():
         if image.state == "pending":
             image.state = "available"
+
+
+def copy(backend: Any, source_image_id: str, *arguments: Any, **more: Any) -> Any:
+    """CopyImage: the copy names its source image, but no instance."""
+    image = _copy(backend, source_image_id, *arguments, **more)
+    image.source_image_id = source_image_id
+    return image
 
 
 def check_available(backend: Any, image_id: str) -> None:
@@ -172,15 +180,17 @@ def respond_snapshots(self: Any) -> ActionResult:
 
 def apply() -> None:
     """Put all of this in moto's place."""
-    global _deregister, _respond_snapshots
+    global _copy, _deregister, _respond_snapshots
     replace(AmiBackend, "_load_amis", load_amis)
     replace(AmisResponse, "describe_images", respond_describe)
     # An image of an instance has a name of its own, takes time, and tags its snapshot, too.
     replace(AmisResponse, "create_image", respond_create)
+    _copy = replace(AmiBackend, "copy_image", copy)
     _deregister = replace(AmiBackend, "deregister_image", deregister)
     replace(amis.Ami, "block_device_mappings", property(block_devices))
     _respond_snapshots = replace(ElasticBlockStore, "describe_snapshots", respond_snapshots)
 
 
+_copy: Any = None
 _deregister: Any = None
 _respond_snapshots: Any = None

@@ -29,6 +29,7 @@ from tools.acceptance.account import (
 # These have the cluster's name, which is the run's. The resources of `trial` and `bypass` may have no other tag.
 PRODUCT_TAGS = ["evernat:pair", "evernat:host", "evernat:trial", "evernat:gateway-for"]
 NAME_TAGS = [RUN_TAG, *PRODUCT_TAGS]
+REVISION_TAG = "evernat:revision"  # on the run's AMIs and snapshots. A backup of an instance has only the other tags
 PASS_SECONDS = 3.0
 LIMIT_SECONDS = 1200.0
 CLEAN_PASSES = 2  # EC2 may not list a resource that was created a moment ago
@@ -63,6 +64,7 @@ class Ec2Kind:
     gone_states: tuple[str, ...] = ()  # EC2 lists deleted resources for up to an hour
     busy_states: tuple[str, ...] = ()
     search_parameters: Json = field(default_factory=dict)
+    can_be_backup: bool = False
 
 
 def _terminate(account: Account, instance: Json) -> None:
@@ -91,10 +93,11 @@ EC2_KINDS = (
     Ec2Kind(  # a pending AMI's snapshot may yet appear
         "AMI", "describe_images", "Images", "ImageId", "deregister_image",
         gone_states=("deregistered",), busy_states=("pending",), search_parameters={"Owners": ["self"]},
+        can_be_backup=True,
     ),
     Ec2Kind(
         "snapshot", "describe_snapshots", "Snapshots", "SnapshotId", "delete_snapshot",
-        search_parameters={"OwnerIds": ["self"]},
+        search_parameters={"OwnerIds": ["self"]}, can_be_backup=True,
     ),
     Ec2Kind(
         "volume", "describe_volumes", "Volumes", "VolumeId", "delete_volume",
@@ -227,7 +230,8 @@ def _ec2_resources(kind: Ec2Kind, account: Account, name: str) -> Iterator[Resou
     parameters = {"Filters": filters(tag_key=NAME_TAGS), **kind.search_parameters}
     for each in account.items("ec2", kind.describe, kind.path, **parameters):
         state = each["State"]["Name"] if isinstance(each.get("State"), dict) else each.get("State")
-        if belongs_to(name, tags_of(each)) and state not in kind.gone_states:
+        is_backup = kind.can_be_backup and REVISION_TAG not in tags_of(each)
+        if belongs_to(name, tags_of(each)) and state not in kind.gone_states and not is_backup:
             delete = partial(_delete_ec2, kind, account, each)
             is_product = not tags_of(each).keys().isdisjoint(PRODUCT_TAGS)
             yield Resource(kind.label, each[kind.id_key], delete, state in kind.busy_states, is_product)

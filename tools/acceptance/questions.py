@@ -271,6 +271,8 @@ def pending_image(probe: Probe) -> str:
 
     instance, group = probe.launch(probe.new_eni()), Group(probe)
     tags = probe.tagged("image", "snapshot")
+    for specification in tags["TagSpecifications"]:
+        specification["Tags"].append({"Key": cleanup.REVISION_TAG, "Value": "probe"})
     image = probe.ec2.create_image(InstanceId=instance, Name=probe.name, NoReboot=True, **tags)["ImageId"]
     probe.wait(state, "a new AMI")
     group.create_template(ImageId=image)

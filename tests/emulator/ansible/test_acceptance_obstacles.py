@@ -175,3 +175,25 @@ def test_the_enis_of_the_runs_own_instance_are_not_named_as_blockers(account, ow
 
     assert f"instance {instance['InstanceId']}: AWS has not deleted it yet" in remaining
     assert [line.split()[1] for line in remaining if "does not belong" in line] == [other]
+
+
+def test_cleanup_leaves_the_backups_of_the_runs_instances(own):
+    vpc_id = own.ec2.create_vpc(CidrBlock="10.0.0.0/16")["Vpc"]["VpcId"]
+    subnet_id = own.ec2.create_subnet(VpcId=vpc_id, CidrBlock="10.0.1.0/24")["Subnet"]["SubnetId"]
+    launch = {"ImageId": DEBIAN_13_AMI, "InstanceType": "t3.small", "SubnetId": subnet_id}
+    launched = own.ec2.run_instances(MinCount=1, MaxCount=1, **launch, **own.tagged(NAME, "instance"))
+    instance_id = launched["Instances"][0]["InstanceId"]
+    own.ec2.get_waiter("instance_running").wait(InstanceIds=[instance_id], WaiterConfig={"Delay": 1})
+
+    def image(name, *more_tags):
+        tagged = [{"ResourceType": kind, "Tags": [*own.tag_list(NAME), *more_tags]} for kind in ("image", "snapshot")]
+        return own.ec2.create_image(InstanceId=instance_id, Name=name, NoReboot=True, TagSpecifications=tagged)
+
+    backup = image("nightly")["ImageId"]
+    image(f"{NAME}-a 3f0c9a1be27d", {"Key": "evernat:revision", "Value": "3f0c9a1be27d"})
+
+    assert cleanup.remove_all(own, NAME, services=["ec2"]) == []
+
+    [left] = own.ec2.describe_images(Owners=["self"])["Images"]
+    [snapshot] = own.ec2.describe_snapshots(Filters=[{"Name": "tag-key", "Values": [RUN_TAG]}])["Snapshots"]
+    assert (left["ImageId"], left["BlockDeviceMappings"][0]["Ebs"]["SnapshotId"]) == (backup, snapshot["SnapshotId"])

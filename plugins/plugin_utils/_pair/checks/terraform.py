@@ -13,8 +13,7 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import ownership
 from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import LEGACY_OWNER, Resources
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG, pair_of, tags_of
-from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import REVISION_TAG
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG, pair_of
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, is_live
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import join_words
@@ -70,9 +69,6 @@ def removable(found: Mapping[str, Sequence[AwsObject]]) -> tuple[Resources, Reso
         # Without its key pair, a launch template starts no instance.
         keys = {each.get("KeyName") for each in instances}
         own["KeyPairs"] = [each for each in own.get("KeyPairs", ()) if each["KeyName"] not in keys]
-        # Backups copy the tags of instances and volumes, which may lack the owner tag.
-        for kind in ("Images", "Snapshots"):
-            own[kind] = [each for each in own.get(kind, ()) if REVISION_TAG in tags_of(each)]
     return own, terraform
 
 

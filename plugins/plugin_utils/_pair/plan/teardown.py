@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.module_utils._aws import copies
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, Failure, Iam
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
     AwsResponse,
@@ -26,6 +27,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
     GATEWAY_TAG,
     PAIR_TAG,
+    host,
     instances_in,
     tags_of,
 )
@@ -35,6 +37,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes i
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import terraform
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity, Mismatch
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_live
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import join_words
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import locate
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
@@ -232,6 +235,7 @@ def discover(options: Mapping[str, Any], apis: Mapping[str, Any]) -> TeardownSco
         iam = _iam_resources(apis["iam"], f"{name}-{ec2.region()}", name)
     own, excluded = terraform.removable(own)
     kept = own.pop(PRIMARY_ENIS_KEY, [])
+    own["Instances"] = _own_instances(own["Instances"], [*own["NetworkInterfaces"], *kept], f"{name}-{ec2.region()}")
     if alarms.is_tagged(own["NetworkInterfaces"]):
         _steps, own[ALARMS_KEY] = execute(alarms.find(name), apis)
     profiles = [iam["profile"]["Arn"]] if iam.get("profile") else []
@@ -266,6 +270,19 @@ def discover(options: Mapping[str, Any], apis: Mapping[str, Any]) -> TeardownSco
     return TeardownScope(
         name, tags, own, options["elastic_ips"], retained_interfaces=kept, terraform=excluded, **iam, **related
     )
+
+
+def _own_instances(tagged: list[AwsObject], interfaces: list[AwsObject], profile: str) -> list[AwsObject]:
+    """Leave out the instances that have only copied the cluster's tag, such as one restored from a backup."""
+
+    def is_own(instance: AwsObject) -> bool:
+        if TRIAL_TAG in tags_of(instance) or not is_live(instance):
+            return True
+        if copies.has_cluster_interface(instance, interfaces):
+            return True
+        return host(instance)["instance_profile"] == profile and not copies.is_restored(instance, tagged, interfaces)
+
+    return [*filter(is_own, tagged)]
 
 
 def _list_matching(ec2: Ec2, operation: str, kind: str, key: str, values: Iterable[str]) -> list[AwsObject]:

@@ -164,7 +164,7 @@ def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:
 
 def blockers(found: TeardownScope) -> Iterator[str]:
     for instance in found.profile_users:
-        if instance["State"]["Name"] not in TERMINATED_STATES and not found.owns(instance):
+        if instance["State"]["Name"] not in TERMINATED_STATES and not found.owns_instance(instance):
             yield f"{describe_instance(instance)} has the cluster's instance profile"
 
 

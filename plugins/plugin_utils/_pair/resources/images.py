@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.module_utils._aws.copies import REVISION_TAG, is_copied_image, snapshots_of
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
     Plan,
     Refused,
@@ -23,7 +24,6 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
     tags_of,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import (
-    REVISION_TAG,
     AwsObject,
     Host,
     is_usable,
@@ -51,11 +51,11 @@ def copy_disk(host: Host, tags: Mapping[str, str]) -> Plan:
     image = current(host) or (yield from _create(host, tags))
     answer = yield _describe(
         image["Name"],
-        until=lambda answer: bool(answer["Images"]) and answer["Images"][0]["State"] != "pending",
+        until=lambda answer: _original(answer).get("State", "pending") != "pending",
         waits_for=f"EC2 to finish the image of {host.name}. Run this again later",
         seconds=COPY_TIMEOUT_SECONDS,
     )
-    image = next(iter(answer.get("Images", [])), image)
+    image = _original(answer) or image
     if not is_usable(image):
         why = image.get("StateReason", {}).get("Message", "it gives no reason")
         raise Refused(f"EC2 could not create an image of {host.name}: {why}")
@@ -81,13 +81,18 @@ def _create(host: Host, tags: Mapping[str, str]) -> Plan:
             return {"ImageId": answer.get("ImageId", ""), "Name": name}
         # A retry finds the AMI already there if the first response was lost.
         listed = yield _describe(name, until=lambda answer: bool(answer["Images"]))
-        if listed["Images"]:
-            return listed["Images"][0]
+        if image := _original(listed):
+            return image
     raise Refused(f"EC2 could not create an image of {host.name}: {answer['refused']}. Deregister that AMI")
 
 
 def _describe(name: str, **more: Any) -> Step:
     return query("describe_images", {"name": name, "tag-key": PAIR_TAG}, {"Owners": ["self"]}, **more)
+
+
+def _original(answer: AwsObject) -> AwsObject:
+    """Return the AMI in a response to _describe(). A copy may have the same name."""
+    return next((each for each in answer.get("Images", []) if not is_copied_image(each)), {})
 
 
 def prune(host: Host, keep: AwsObject) -> Plan:
@@ -115,8 +120,3 @@ def _remove_snapshots(host: Host, images: Iterable[AwsObject]) -> Plan:
                 yield Step("", "ec2", "delete_snapshot", own, tolerates=(gone,), awaits=(in_use,))
             else:  # it may belong to a disabled AMI
                 yield Step("", "ec2", "delete_snapshot", own, tolerates=(gone, in_use))
-
-
-def snapshots_of(image: AwsObject) -> list[str]:
-    mappings = image.get("BlockDeviceMappings", [])
-    return [each["Ebs"]["SnapshotId"] for each in mappings if each.get("Ebs", {}).get("SnapshotId")]

@@ -93,7 +93,7 @@ def problems(account: Account) -> Iterator[str]:
 
 def blockers(found: TeardownScope) -> Iterator[str]:
     for each in found.placed_instances:
-        if not found.owns(each) and each["State"]["Name"] != "terminated":
+        if not found.owns_instance(each) and each["State"]["Name"] != "terminated":
             yield f"{describe_instance(each)} is in the placement group {each['Placement']['GroupName']}"
 
 

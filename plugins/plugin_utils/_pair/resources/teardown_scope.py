@@ -84,6 +84,9 @@ class TeardownScope:
     def owns(self, raw: AwsObject) -> bool:
         return any(tags_of(raw).get(tag) == self.name for tag in self.tags) and not owner_of(raw)
 
+    def owns_instance(self, instance: AwsObject) -> bool:
+        return any(each["InstanceId"] == instance["InstanceId"] for each in self.of("Instances"))
+
     def live_instances(self) -> list[AwsObject]:
         return [each for each in self.of("Instances") if each["State"]["Name"] not in TERMINATED_STATES]
 
