@@ -58,9 +58,14 @@ def replace_route(backend: Any, route_table_id: str, destination_cidr_block: str
             f"There is no route defined for '{cidr}' in the route table. Use CreateRoute instead.",
         )
     world().end_dry_run()
-    change = partial(_replace_route, backend, route_table_id, **more)
+    change = partial(_retarget, backend, route_table_id, **more)
     settings = world().settings
     world().take_effect(settings.reassign_delay if settings.route_delay is None else 0.0, change)
+
+
+def _retarget(backend: Any, route_table_id: str, **more: Any) -> None:
+    """Give a route its new target. moto would keep an endpoint beside it."""
+    _replace_route(backend, route_table_id, **more).vpc_endpoint_id = None
 
 
 def _keywords(cidr: str | None, arguments: tuple[Any, ...], more: dict[str, Any]) -> dict[str, Any]:

@@ -123,12 +123,6 @@ def middlebox(routes: Iterable[AwsObject]) -> str:
     return "" if next_hop.startswith(("igw-", *NAT_ID_PREFIXES)) else next_hop
 
 
-def leads_to_firewall(routes: Iterable[AwsObject]) -> bool:
-    """Return whether the default route leads to a firewall endpoint, and is no blackhole."""
-    next_hop = default_route_target(routes)
-    return next_hop.startswith(FIREWALL_ID_PREFIX) and not leads_nowhere(next_hop)
-
-
 def non_default_routes(routes: Iterable[AwsObject], interface_ids: Collection[str]) -> list[tuple[str, str]]:
     """Return (destination, ENI ID) for each non-default route to one of these ENIs."""
     targets = ((destination(each), field(each, "NetworkInterfaceId")) for each in routes)

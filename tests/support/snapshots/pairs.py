@@ -184,7 +184,10 @@ def own_network(account: Account) -> None:
     account.ec2.replace_route_table_association(AssociationId=used["RouteTableAssociationId"], RouteTableId=others)
     less = {"managed_policies": arns[:2], "permissions_boundary": arns[1]}
     site(account, "site with another boundary, after somebody has changed a subnet and its table", **less)
+    (used,) = account.ec2.describe_route_tables(RouteTableIds=[others])["RouteTables"][0]["Associations"]
+    account.ec2.disassociate_route_table(AssociationId=used["RouteTableAssociationId"])
     account.ec2.delete_route_table(RouteTableId=others)
+    site(account, "site after that table is deleted")
     account.iam.put_role_policy(RoleName="nat-eu-west-1", PolicyName="of-others", PolicyDocument=policy)
     teardown(account, "teardown")
 

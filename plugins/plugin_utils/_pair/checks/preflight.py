@@ -30,6 +30,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import
     placement_group,
     routes,
     security_groups,
+    vpc,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import alarm_topic_problems
@@ -57,6 +58,9 @@ def problems(account: Account) -> tuple[list[str], list[str]]:
         network_problems, new_warnings = _check_network(account)
         errors += [*routes.problems(account), *network_problems, *_check_free_addresses(account)]
         warnings += new_warnings
+    if account.pair.wanted["network"] and not unresolved:
+        errors += routes.problems(account)
+        warnings += vpc.warnings(account.pair)
     if not unresolved and (is_placed or account.pair.wanted["network"]):
         nat64_errors, new_warnings = nat64.preflight(account.pair)
         errors += nat64_errors
@@ -239,16 +243,17 @@ def _check_table_zones(account: Account, zones: Mapping[str, str]) -> Iterator[s
 
 def _public_subnets(account: Account) -> str:
     """Return a hint that lists the VPC's public subnets, for a user who chose a private one."""
-    network, vpc = account.pair.network, account.pair.vpc_id
+    network = account.pair.network
+    vpc_id = account.pair.vpc_id
     found = [
         f"{each['SubnetId']} ({each['AvailabilityZone']})"
         for each in account.pair.vpc["subnets"]
         if is_public(network, each["SubnetId"])
     ]
     if not found:
-        return f"{vpc} has no public subnet: create one whose route table sends 0.0.0.0/0 to an internet gateway."
+        return f"{vpc_id} has no public subnet: create one whose route table sends 0.0.0.0/0 to an internet gateway."
     more = f" and {len(found) - MAX_LISTED_SUBNETS} more" if len(found) > MAX_LISTED_SUBNETS else ""
-    return f"Public subnets of {vpc} are {', '.join(found[:MAX_LISTED_SUBNETS])}{more}."
+    return f"Public subnets of {vpc_id} are {', '.join(found[:MAX_LISTED_SUBNETS])}{more}."
 
 
 def _check_free_addresses(account: Account) -> Iterator[str]:

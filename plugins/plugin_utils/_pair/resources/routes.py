@@ -20,7 +20,9 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes i
     DEFAULT_ROUTE_CIDR,
     NAT64_PREFIX,
     default_route,
+    table_of,
 )
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, ec2
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import default_route_problem
@@ -96,7 +98,9 @@ def problems(account: Account) -> Iterator[str]:
         if table["id"] in pair.route_table_ids and table["id"] not in (*pair.routed_table_ids, *pair.bypass_gateways):
             problem = default_route_problem(table, next(iter(pair.interface_ids), ""), others)
             target = default_route(table["routes"]).get("network_interface_id")
-            if problem and pair.interfaces and any(each["id"] == target for each in others):
+            if problem and pair.wanted["network"]:
+                yield f"{problem} {_dedicated_vpc_advice(pair)}"
+            elif problem and pair.interfaces and any(each["id"] == target for each in others):
                 yield (
                     f"{problem} If you have migrated to that cluster, remove the table from {pair.name}, or run"
                     f" teardown for {pair.name}. To move the clients to {pair.name}, set"
@@ -107,6 +111,19 @@ def problems(account: Account) -> Iterator[str]:
                     f"{problem} Set provision_replace_default_routes=true to replace it. That breaks all open"
                     " connections, and changes the clients' public address unless you follow docs/migration.md."
                 )
+
+
+def _dedicated_vpc_advice(pair: Pair) -> str:
+    """Explain what to do about another target in the private table of a VPC from provision_network."""
+    public_table = table_of(pair.subnet_id, pair.vpc["tables"]).get("RouteTableId")
+    tables = [each for each in pair.routed_table_ids if each != public_table]
+    listed = ", ".join(tables) or "the tables that should lead to the cluster"
+    return (
+        f"With provision_network, this table must lead to {pair.name}, which could not fail over behind another target."
+        f" To keep the route, replace provision_network with provision_subnet_id: {pair.subnet_id} and"
+        f" provision_route_table_ids: [{listed}]. To point the route to {pair.name}, set"
+        " provision_replace_default_routes=true, which breaks all open connections."
+    )
 
 
 # --- teardown

@@ -15,8 +15,9 @@ from typing import Any, NamedTuple
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, query
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import PAIR_TAG, tag_specifications
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import (
+    default_route_target,
     internet_destinations,
-    leads_to_firewall,
+    leads_nowhere,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import join_words
@@ -97,7 +98,7 @@ def _gateway(pair: Pair, vpc_id: str, tags: Mapping[str, str]) -> Plan:
 def _subnet(pair: Pair, vpc_id: str, cidr: str, kind: str, tags: Mapping[str, str]) -> Plan:
     """Create or update a subnet and return its ID."""
     named = {**tags, "Name": f"{pair.name}-{kind}"}
-    found: AwsObject = next((each for each in tagged(pair.vpc["subnets"], named) if each["CidrBlock"] == cidr), {})
+    found: AwsObject = next((each for each in _existing(pair, "subnets", kind) if each["CidrBlock"] == cidr), {})
     if not found:
         settings = {"VpcId": vpc_id, "CidrBlock": cidr, "AvailabilityZone": pair.wanted["network"]["zone"]}
         return (yield from _create(f"create the {kind} subnet {cidr}", "subnet", settings, named, {"cidr-block": cidr}))
@@ -111,29 +112,72 @@ def _subnet(pair: Pair, vpc_id: str, cidr: str, kind: str, tags: Mapping[str, st
 def _table(
     pair: Pair, vpc_id: str, kind: str, subnets: Sequence[str], tags: Mapping[str, str], gateway: str = ""
 ) -> Plan:
-    """Create or update a route table and return its ID.
-
-    gateway: the target of its default route, unless the user has put a firewall endpoint in between.
-    """
+    """Create or repair a route table and return its ID. `gateway` is the target of its default route."""
     named = {**tags, "Name": f"{pair.name}-{kind}"}
-    found: AwsObject = next(iter(tagged(pair.vpc["tables"], named)), {})
+    found: AwsObject = next(iter(_existing(pair, "tables", kind)), {})
     text = f"{'change' if found else 'create'} the {kind} route table"
     table = found.get("RouteTableId") or (yield from _create(text, "route-table", {"VpcId": vpc_id}, named))
-    routes = found.get("Routes", [])
-    if gateway and not (internet_destinations(routes) or leads_to_firewall(routes)):
+    if gateway and _needs_internet_route(pair, found.get("Routes", [])):
         yield from set_default_route(text, table, GatewayId=gateway)
-    used = {each.get("SubnetId") for each in found.get("Associations", [])}
-    for subnet in (each for each in subnets if each not in used):
-        for other in _associations(pair, subnet):
-            yield Step(text, "ec2", "disassociate_route_table", {"AssociationId": other})
+    for subnet in subnets:
+        current, association = _association(pair, subnet)
+        if current and (current == found or _keeps_table(pair, kind, current)):
+            continue
+        if current:
+            yield Step(text, "ec2", "disassociate_route_table", {"AssociationId": association})
         yield Step(text, "ec2", "associate_route_table", {"RouteTableId": table, "SubnetId": subnet})
     return table
 
 
-def _associations(pair: Pair, subnet: str) -> Iterator[str]:
-    """Return the IDs of a subnet's current route table associations. A subnet can have only one."""
-    associations = (each for table in pair.vpc["tables"] for each in table.get("Associations", []))
-    return (each["RouteTableAssociationId"] for each in associations if subnet and each.get("SubnetId") == subnet)
+def _existing(pair: Pair, resources: str, kind: str) -> list[AwsObject]:
+    """Return the cluster's "subnets" or "tables" of a kind, which is "public" or "private"."""
+    return tagged(pair.vpc[resources], {PAIR_TAG: pair.name, "Name": f"{pair.name}-{kind}"})
+
+
+def _association(pair: Pair, subnet_id: str) -> tuple[AwsObject, str]:
+    """Return the route table with which a subnet is explicitly associated, and the association's ID, or empty ones."""
+    for table in pair.vpc["tables"]:
+        for each in table.get("Associations", []):
+            if subnet_id and each.get("SubnetId") == subnet_id:
+                return table, each["RouteTableAssociationId"]
+    return {}, ""
+
+
+def _leads_to_cluster(pair: Pair, routes: Sequence[AwsObject]) -> bool:
+    return default_route_target(routes) in (*pair.interface_ids, *pair.primary_interfaces)
+
+
+def _needs_internet_route(pair: Pair, routes: Sequence[AwsObject]) -> bool:
+    """Return whether the public table's default route is broken. Narrower routes may stand for a missing one."""
+    next_hop = default_route_target(routes)
+    if not next_hop:
+        return not internet_destinations(routes)
+    return leads_nowhere(next_hop) or _leads_to_cluster(pair, routes)
+
+
+def _keeps_table(pair: Pair, kind: str, table: AwsObject) -> bool:
+    """Return whether a subnet stays with a table that the user has chosen. The cluster cannot be its own client."""
+    is_for_clients = table["RouteTableId"] in pair.route_table_ids or _leads_to_cluster(pair, table["Routes"])
+    return kind == "private" or not is_for_clients
+
+
+def warnings(pair: Pair) -> Iterator[str]:
+    """Yield a warning for each of the user's changes to the routing that steps() leaves in place."""
+    for table in _existing(pair, "tables", "public"):
+        next_hop = default_route_target(table["Routes"])
+        if next_hop and not next_hop.startswith("igw-") and not _needs_internet_route(pair, table["Routes"]):
+            yield (
+                f"The public route table {table['RouteTableId']} sends 0.0.0.0/0 to {next_hop}, and site leaves that"
+                " route in place. To return to the internet gateway, delete the route and run site."
+            )
+    for kind in ("public", "private"):
+        for subnet in _existing(pair, "subnets", kind):
+            table, _association_id = _association(pair, subnet["SubnetId"])
+            if table and table not in _existing(pair, "tables", kind) and _keeps_table(pair, kind, table):
+                yield (
+                    f"The {kind} subnet {subnet['SubnetId']} uses the route table {table['RouteTableId']}, and site"
+                    f" leaves it there. To return it to {pair.name}-{kind}, disassociate it and run site."
+                )
 
 
 def _create(
