@@ -48,7 +48,7 @@ def test_elastic_ip_failover_from_creation_to_teardown(cluster: Cluster, place: 
     cluster.run("nat_pair", routes="only")
     assert cluster.problems() == ""
     assert "Set provision_failover to elastic_ip" in cluster.refusal(failover=None)
-    assert "would be released" in cluster.refusal(hosts=[{"name": "b"}, {"name": "a"}])
+    assert "its clients would lose" in cluster.refusal(hosts=[{"name": "b"}, {"name": "a"}])
     assert not cluster.run("nat_pair_removal", name="nat").get("failed")
     assert cluster.ec2.describe_addresses()["Addresses"] == []
 
