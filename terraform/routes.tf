@@ -3,6 +3,9 @@
 #
 # The default routes that send client traffic to the NAT instances. They are created or switched only after the instances
 # are ready for these clients. With var.hand_over, `moved` blocks give them to the cluster's successor.
+#
+# A table that gets another key without a `moved` block has two resources for one route. Deleting the old resource after
+# the creation of the new one would leave the table without a route. route_keys and routes_applied rule that out.
 
 locals {
   # One route for each route table in var.zones. `service` is the name of the egress IP that the table's clients use.
@@ -34,6 +37,12 @@ locals {
   route_enis = {
     for key, route in local.client_routes : key => local.has_floating_eni ? aws_network_interface.nat[var.name].id : local.active_enis[route.service]
   }
+
+  # The destinations of the module's routes, each with the filter of DescribeRouteTables that finds it.
+  route_filters = merge(
+    length(local.client_routes) > 0 ? { "0.0.0.0/0" = "route.destination-cidr-block" } : {},
+    length(local.nat64_routes) > 0 ? { "64:ff9b::/96" = "route.destination-ipv6-cidr-block" } : {},
+  )
 
   # The route tables that are used only outside their instance's AZ, where another instance is active.
   compared_services = { for name, zone in local.services : name => zone if length(local.services) > 1 }
@@ -80,14 +89,14 @@ data "aws_route_tables" "of_az" {
   }
 }
 
-# Makes Terraform delete old routes before it creates new ones. Otherwise, renaming a key in var.zones without a `moved`
-# block would create the new route before the old one is gone, fail, and leave the table without a default route.
+# Makes Terraform delete old routes before it creates new ones. It includes the tables, because two keys can swap them.
 resource "terraform_data" "route_keys" {
-  input = keys(local.keyed_routes)
+  input = { for key, route in local.client_routes : key => route.route_table_id }
 }
 
 # The routes of var.zones.
-resource "aws_route" "this" {
+# Terraform prints the next line with an error.
+resource "aws_route" "this" { # RouteAlreadyExists after you gave a table another key or zone? Add a moved block: see "create_before_destroy" in docs/terraform-reference.md
   for_each               = local.keyed_routes
   route_table_id         = each.value.route_table_id
   destination_cidr_block = "0.0.0.0/0"
@@ -134,6 +143,31 @@ resource "aws_route" "clients_of_zone" {
         [self.route_table_id == local.listed_tables[count.index]],
       ))
       error_message = "Position ${count.index} of route_table_ids has the route of ${self.route_table_id}. ${local.position_advice}"
+    }
+  }
+}
+
+# A caller's resource can pass create_before_destroy on to the routes. Terraform then deletes old routes last, and no check
+# can follow that. But it first updates this resource, which a failed creation prevents. The provider refuses to create a
+# route that exists (from version 5.42, see versions.tf), so the table keeps its route.
+resource "terraform_data" "routes_applied" {
+  input = sort(concat(values(aws_route.this)[*].id, aws_route.clients[*].id, aws_route.clients_of_zone[*].id, values(aws_route.nat64)[*].id))
+}
+
+# Reads the routes back: after the second wait if a route or the wait changes, and otherwise during the plan.
+data "aws_route_tables" "with_route" {
+  for_each   = local.route_filters
+  vpc_id     = local.location.vpc_id
+  depends_on = [aws_route.this, aws_route.clients, aws_route.clients_of_zone, aws_route.nat64, aws_cloudformation_stack.routes_ready]
+
+  filter {
+    name   = each.value
+    values = [each.key]
+  }
+  lifecycle {
+    postcondition {
+      condition     = length(setsubtract(local.route_table_ids, self.ids)) == 0
+      error_message = "The route for ${each.key} is missing in ${join(" and ", setsubtract(local.route_table_ids, self.ids))}. Apply again, without -refresh=false, to create it. If it disappears again, remove the other resource or inline route block that manages it."
     }
   }
 }

@@ -11,8 +11,8 @@ locals {
   wait_count = local.rollout_minutes == 0 ? 0 : 1
   revision   = substr(sha256(local.configuration), 0, 12)
 
-  # A revision can return, so a receipt is valid for one version of pair.json. Its key ends with the attempt's ID.
-  receipt_prefix = "receipts/${substr(sha256(jsonencode([local.revision, aws_s3_object.pair.version_id])), 0, 12)}-"
+  # A revision can return, so a receipt is valid until terraform_data.revision is replaced. Its key ends with the attempt's ID.
+  receipt_prefix = "receipts/${substr(sha256(terraform_data.revision.id), 0, 12)}-"
   receipts       = flatten(data.aws_s3_objects.receipts[*].keys)
   attempt        = substr(concat(local.receipts, [uuid()])[0], -8, 8)
   stack_prefix   = "${local.owner}-${local.revision}-${local.attempt}"
@@ -55,14 +55,15 @@ resource "aws_s3_object" "attempt" {
 }
 
 # Replaces the stacks. Their names cannot: if the module has depends_on, the receipts are unknown at plan time.
-# The creation of a resource triggers nothing, so aws_s3_object.pair is a second trigger, for the upgrade that adds this one.
+# Its new ID voids the receipt, so the new stacks get new names. They need them if a caller's resource has passed
+# create_before_destroy on to the module, because the old stacks then still exist.
 resource "terraform_data" "revision" {
-  input = local.receipt_prefix
-}
+  # Despite ignore_changes, the provider would update the stacks when default_tags gets another key.
+  triggers_replace = [aws_s3_object.pair.version_id, keys(local.stack_tags)]
 
-# Also replaces the stacks. Despite ignore_changes, the provider would update them when default_tags gets another key.
-resource "terraform_data" "tag_keys" {
-  input = keys(local.stack_tags)
+  lifecycle {
+    replace_triggered_by = [aws_s3_object.pair]
+  }
 }
 
 # Complete when every instance runs this revision and could take over. Terraform prints the next line with an error.
@@ -79,9 +80,23 @@ resource "aws_cloudformation_stack" "instances_ready" { # Timed out without a re
     create = "${local.rollout_minutes + 5}m"
   }
   lifecycle {
-    ignore_changes       = [name, tags, tags_all] # a wait condition does not support updates
-    replace_triggered_by = [terraform_data.revision, aws_s3_object.pair, terraform_data.tag_keys]
+    ignore_changes = [name, tags, tags_all] # a wait condition does not support updates
+    # The creation of a resource triggers nothing, so aws_s3_object.pair covers the upgrade that adds terraform_data.revision.
+    replace_triggered_by = [terraform_data.revision, aws_s3_object.pair]
   }
+}
+
+# Replaces the second stack, even in the apply after a failed one. With create_before_destroy, the old stack outlives a
+# failure of the first wait or of a route, and terraform_data.revision has then already changed.
+resource "terraform_data" "routes_revision" {
+  input      = terraform_data.revision.id
+  depends_on = [aws_cloudformation_stack.instances_ready, terraform_data.routes_applied]
+}
+
+# Makes the upgrade update that resource, because its creation would trigger nothing.
+moved {
+  from = terraform_data.tag_keys
+  to   = terraform_data.routes_revision
 }
 
 # Complete when every route leads to its active instance, a failover would move it, and a test connection has passed.
@@ -92,14 +107,14 @@ resource "aws_cloudformation_stack" "routes_ready" {
   template_body = local.wait_condition
   on_failure    = "DO_NOTHING"
   tags          = local.stack_tags
-  depends_on    = [aws_cloudformation_stack.instances_ready, aws_route.this, aws_route.clients, aws_route.clients_of_zone, aws_route.nat64]
+  depends_on    = [terraform_data.routes_revision]
 
   timeouts {
     create = "${local.rollout_minutes + 5}m"
   }
   lifecycle {
     ignore_changes       = [name, tags, tags_all] # a wait condition does not support updates
-    replace_triggered_by = [terraform_data.revision, aws_s3_object.pair, terraform_data.tag_keys]
+    replace_triggered_by = [terraform_data.routes_revision, aws_s3_object.pair]
   }
 }
 

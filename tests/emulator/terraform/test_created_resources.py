@@ -67,6 +67,7 @@ def as_text(module: dict[str, Any]) -> str:
     made = {each["address"].removeprefix("module.nat."): shown(each["values"]) for each in of_pair(module)}
     # The revision is a hash of IDs, and an attempt's ID and the version of an object are random.
     stable = re.sub(r"(?<=[-/])[0-9a-f]{12}-(?:[0-9a-f]{8})?", "ATTEMPT", re.sub(UUID, "UUID", json.dumps(made)))
+    stable = re.sub(r"r-rtb-[0-9a-f]+", "ROUTE", stable)  # the provider appends a hash to the table's ID
     text = yaml.safe_dump(json.loads(stable), width=140, default_flow_style=None)
     numbers: dict[str, Iterator[int]] = defaultdict(lambda: itertools.count(1))
     known: dict[str, str] = {}

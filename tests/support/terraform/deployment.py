@@ -26,6 +26,7 @@ PARALLEL = "-parallelism=40"  # the provider mostly waits
 WAITS = (
     "aws_cloudformation_stack.instances_ready[0]", "aws_cloudformation_stack.routes_ready[0]",
     "aws_s3_object.attempt[0]", "aws_s3_object.receipt[0]", "terraform_data.revision", "terraform_data.stacks",
+    "terraform_data.routes_revision",
 )  # fmt: skip
 
 
