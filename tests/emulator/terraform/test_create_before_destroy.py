@@ -38,6 +38,7 @@ class Caller:
     extra: str
     tables: dict[str, dict[str, int]]
     arguments: dict[str, Any] = field(default_factory=dict)
+    loses_flag: bool = False  # Terraform 1.5 drops the flag from the state of each resource that it changes
 
     def write(self, **moves: str) -> None:
         """Write the configuration, with a `moved` block for each route that changes from a key to a value."""
@@ -69,17 +70,16 @@ class Caller:
         """Apply, and check that exactly the listed tables lead to their zones. Return the waits that have run."""
         mark = self.root.aws.calls.mark()
         self.root.apply()
-        self.check_routes()
-        created = [each for each in self.root.aws.calls.mutating(mark) if each.action == "CreateStack"]
-        return [each.params["StackName"].rpartition("-")[2] for each in created]
-
-    def check_routes(self) -> None:
         assert self.routes() == {
             (self.net.tables[number], destination): self.root.interface(f"nat-{zone}").id
             for zone, own in self.tables.items()
             for number in own.values()
             for destination in (DEFAULT_ROUTE, NAT64_PREFIX)
         }
+        if self.loses_flag:
+            self.root.apply("-refresh-only")
+        created = [each for each in self.root.aws.calls.mutating(mark) if each.action == "CreateStack"]
+        return [each.params["StackName"].rpartition("-")[2] for each in created]
 
     def fails_twice(self) -> None:
         """Check that an apply and its repetition fail, name the fix, and keep each route and instance."""
@@ -152,7 +152,7 @@ class TestWithTheFlag:
                 except Missing as why:
                     pytest.skip(str(why))
             tables = {"a": {"web": 0, "db": 3}, "b": {"web": 1}, "c": {"web": 2}}
-            caller = Caller(root, create_network(root), extra, tables)
+            caller = Caller(root, create_network(root), extra, tables, loses_flag=extra == DEPENDS_ON_MODULE)
             root.use_module(LAST_RELEASE)
             caller.write()
             caller.succeeds()
@@ -188,6 +188,22 @@ class TestWithTheFlag:
         caller.fails_twice()
         caller.write(**{"a/db": "b/db"})
         assert caller.succeeds() == ["routes"]
+
+    def test_a_cycle_changes_nothing_and_a_refresh_ends_it(self, caller: Caller) -> None:
+        caller.delete_routes(0)
+        caller.root.apply()
+        caller.tables["b"] = {"web": 1}
+        caller.write()
+        mark = caller.root.aws.calls.mark()
+        assert "Error: Cycle" in caller.root.apply(codes=(1,))
+        assert caller.root.aws.calls.mutating(mark) == []
+
+        caller.tables["b"] = {"web": 1, "db": 0}
+        caller.write()
+        caller.root.apply("-refresh-only")
+        caller.tables["b"] = {"web": 1}
+        caller.write()
+        caller.succeeds()
 
     def test_new_tag_keys_are_applied(self, caller: Caller) -> None:
         caller.arguments["tags"] = {"Team": "network"}
@@ -226,7 +242,7 @@ class TestWithTheFlag:
         caller.write()
         caller.apply_during(signal, code=0)
         assert running_in_waits == [before, before]
-        caller.check_routes()
+        assert caller.succeeds() == []
         assert caller.root.instances()["nat-a"].id == first
         assert [name[:5] for name in sorted(groups ^ set(caller.root.aws.groups()))] == ["nat-b", "nat-b"]
 
