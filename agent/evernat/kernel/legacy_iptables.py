@@ -22,6 +22,12 @@ def listing(family: str) -> str:
     return done.stdout if done.returncode == 0 else ""
 
 
+def has_snat_to(ip: str) -> bool:
+    """Return True if a rule does SNAT to this address, or to a range that begins with it."""
+    targets = listing("ip").split(" -j SNAT --to-source ")[1:]
+    return any(target.startswith((f"{ip}:", f"{ip}-", f"{ip} ", f"{ip}\n")) for target in targets)
+
+
 def fingerprint() -> list[str]:
     """Return the rules without their counters, for data_path.fingerprint()."""
     lines = (listing("ip") + listing("ip6")).splitlines()

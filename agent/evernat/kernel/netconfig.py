@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import socket
 
-from evernat.kernel import netlink, procfs, translator
+from evernat.kernel import legacy_iptables, netlink, procfs, translator
 from evernat.kernel.netlink import Address, Netlink, Route, Rule
 from evernat.util.deadline import Deadline
 
@@ -223,7 +223,8 @@ def tracked_address(mark: int | None) -> str | None:
 
 
 def _has_snat(config: LinkConfig) -> bool:
-    return netlink.has_snat_to(str(config.nat_ip)) or tracked_address(config.mark) is not None
+    ip = str(config.nat_ip)
+    return netlink.has_snat_to(ip) or tracked_address(config.mark) is not None or legacy_iptables.has_snat_to(ip)
 
 
 def is_stopped(view: View, config: LinkConfig) -> bool:

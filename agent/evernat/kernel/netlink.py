@@ -313,7 +313,8 @@ class Netlink:
                 raise_if_error(answer)
                 return
 
-    def _dump(self, kind: int, body: bytes) -> list[bytes]:
+    def _dump(self, kind: int, body: bytes, suffices: Callable[[bytes], bool] | None = None) -> list[bytes]:
+        """Return a listing. One that a change has interrupted is read again, unless one of its items suffices."""
         for _unused in range(DUMP_ATTEMPTS):
             sequence = self._send(kind, body, NLM_F_REQUEST | NLM_F_DUMP)
             found, interrupted = [], False
@@ -326,7 +327,7 @@ class Netlink:
                     raise_if_error(answer)
                 else:
                     found.append(answer)
-            if not interrupted:
+            if not interrupted or (suffices and any(map(suffices, found))):
                 return found
         raise OSError(errno.EINTR, f"the kernel's tables changed during each of {DUMP_ATTEMPTS} readings")
 
@@ -351,7 +352,13 @@ class Netlink:
 def has_snat_to(ip: str) -> bool:
     """Return True if an IPv4 rule in nftables, including one from iptables-nft, does SNAT to this address."""
     packed = socket.inet_aton(ip)
-    return any(_is_snat(rule.get(NFTA_RULE_EXPRESSIONS, b""), packed) for rule in _firewall_rules())
+
+    def is_snat(body: bytes) -> bool:
+        return _is_snat(attributes(body, 4).get(NFTA_RULE_EXPRESSIONS, b""), packed)
+
+    with Netlink(NETLINK_NETFILTER) as netfilter:
+        # A script that adds rules can interrupt every listing.
+        return any(map(is_snat, netfilter._dump(NFT_MSG_GETRULE, struct.pack("=BBH", socket.AF_INET, 0, 0), is_snat)))
 
 
 def snat_address(table: str, chain: str) -> str | None:
