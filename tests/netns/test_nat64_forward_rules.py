@@ -201,6 +201,15 @@ def test_a_rule_that_only_nft_can_read_stops_an_upgrade(released: Nat64Vpc) -> N
     assert (check(released).returncode, released.shell("a", listing).stdout) == (2, before)
 
 
+@pytest.mark.parametrize("tool", ["iptables", "ip6tables"])
+def test_a_rule_that_was_added_after_a_rollback_stops_an_upgrade(released: Nat64Vpc, new: Path, tool: str) -> None:
+    released.shell("a", f"{new}/a/evernat-router apply")
+    released.router("a", "apply")
+    released.shell("a", f"{tool} -A FORWARD -j DROP")
+    before = rules(released)
+    assert (check(released).returncode, rules(released)) == (2, before)
+
+
 def test_a_node_that_is_blocked_anyway_can_be_upgraded(released: Nat64Vpc) -> None:
     released.shell("a", "iptables -A FORWARD -j REJECT; iptables -t mangle -A FORWARD -j DROP")
     assert check(released).returncode == 0

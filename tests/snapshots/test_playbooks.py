@@ -89,6 +89,24 @@ def test_egress_ips_without_clients_get_empty_sets_and_no_route_tables(playbook:
     assert 'name="route_tables"' not in text
 
 
+@pytest.mark.parametrize(
+    ("playbook", "last_task", "code"),
+    [
+        ("configure-blocked", "Refuse an upgrade that would block the clients", 2),
+        ("configure-blocked-hand-over", "Suspend the maintenance window", 0),
+    ],
+)
+def test_blocking_forward_rules_change_no_node_and_stop_no_hand_over(
+    playbook: str, last_task: str, code: int, notes: Notes
+) -> None:
+    *played, end = notes(playbook)
+    assert end.splitlines()[-1] == f"It ended with {code}."
+    tasks = [note["task"] for note in played]
+    assert last_task in tasks
+    assert "Set up the data path" not in tasks
+    assert ("Suspend the maintenance window" in tasks) == (code == 0)
+
+
 @pytest.mark.parametrize("playbook", TRIALS)
 def test_trial_tasks(playbook: str, notes: Notes) -> None:
     _judge(playbook, notes)

@@ -102,6 +102,11 @@ def through_user_rules(clients: Sequence[str], ipv6_client: str) -> Iterator[Non
         if rule == f"FORWARD {nat64_accept(way)}":
             others = f"-m conntrack ! --ctorigsrc {ipv6_client} {TEMPORARY}"
             ipv6 += [f"-R FORWARD {number} {nat64_accept(way, others)}", f"-A {rule}"]
+    # A rollback leaves the chain evernat-accept behind, which may precede rules that were added since.
+    if rules_of("iptables", "evernat-accept"):
+        ipv4 += [f"-I evernat-accept {temporary_ipv4_rule(client)} -j RETURN" for client in clients]
+    if ipv6 and rules_of("ip6tables", "evernat-accept"):
+        ipv6.append(f"-I evernat-accept -m conntrack --ctorigsrc {ipv6_client} {TEMPORARY} -j RETURN")
     try:
         restore("iptables", ipv4)
         restore("ip6tables", ipv6)
@@ -110,11 +115,17 @@ def through_user_rules(clients: Sequence[str], ipv6_client: str) -> Iterator[Non
         remove_temporary_rules()
 
 
+def delete_temporary(tool: str, chain: str) -> None:
+    restore(tool, [f"-D {rule}" for rule in rules_of(tool, chain) if TEMPORARY in rule])
+
+
 def remove_temporary_rules() -> None:
     """Undo `through_user_rules`, also that of a run that was killed."""
-    restore("iptables", [f"-D {rule}" for rule in rules_of("iptables", "evernat-forward") if TEMPORARY in rule])
+    delete_temporary("iptables", "evernat-forward")
+    delete_temporary("iptables", "evernat-accept")
+    delete_temporary("ip6tables", "evernat-accept")
     if iptables(f"-S {TEMPORARY_CHAIN}"):
-        restore("iptables", [f"-D {rule}" for rule in rules_of("iptables", "FORWARD") if TEMPORARY in rule])
+        delete_temporary("iptables", "FORWARD")
         unreadable = run("nft", "--handle", "list chain ip filter FORWARD").stdout
         for handle in re.findall(rf"jump {TEMPORARY_CHAIN} .*handle (\d+)", unreadable):
             run("nft", f"delete rule ip filter FORWARD handle {handle}", check=True)

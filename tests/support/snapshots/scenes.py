@@ -46,6 +46,8 @@ UPGRADES = {**RESTARTS, "packages": ["linux-image-cloud-amd64"], "reboot_reasons
 OTHER_HOST = AT_WORK.replace("10.0.1.11", "10.0.1.12").replace("key 1234\n", "")  # its state before the run
 ONE_ROUTER = ["--tags", "router", "--limit", "nat-a"]
 MIGRATION = {"provision_elastic_ips": [in_aws()["addresses"][0]["PublicIp"]], "provision_replace_default_routes": True}
+# An extra variable overrides the result that the task registers.
+BLOCKED_IN_FORWARD = {"__router_forward": {"rc": 2, "stdout": "The upgrade is refused."}}
 ONCE = {"trial_runs": 1}
 ALL_FAULTS = {"trial_faults": ["planned_move", "reboot", "crash", "stop", "hang"], "trial_hang_seconds": "70"}
 # For each host-*.txt file, the scene whose first node it shows.
@@ -69,6 +71,10 @@ SCENES = {
     "configure-alternative": Scene("configure", variables=ALTERNATIVE, inventory=EXISTING, cluster=NO_CLUSTER),
     "configure-check": Scene("configure", ["--check"], variables={}, inventory=EXISTING),
     "configure-zones": Scene("configure", variables=IN_ZONES, inventory=ZONES),
+    "configure-blocked": Scene("configure", variables=BLOCKED_IN_FORWARD, inventory=EXISTING, exit_code=2),
+    "configure-blocked-hand-over": Scene(
+        "configure", ONE_ROUTER, {**BLOCKED_IN_FORWARD, "__router_hands_over": True}, EXISTING
+    ),
     "configure-tags-check": Scene("configure", ["--tags", "check"], {}, ZONES),
     "configure-tags-router": Scene("configure", ["--tags", "router"], {}, ZONES),
     "configure-tags-cluster": Scene("configure", ["--tags", "cluster,verify"], {}, EXISTING, cluster=DEBIANS_OWN),
