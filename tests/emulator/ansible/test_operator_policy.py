@@ -96,11 +96,11 @@ def change_network(site: Site) -> None:
         for tag in table["Tags"]
         if tag["Key"] == "Name"
     }
-    public, private = (tables[name]["RouteTableId"] for name in ("nat-public", "nat-private"))
+    private = tables["nat-private"]["RouteTableId"]
     route = {"DestinationCidrBlock": "0.0.0.0/0", "GatewayId": gateway["InternetGatewayId"]}
     site.ec2.create_route(RouteTableId=private, **route)
-    (clients,) = (each["RouteTableAssociationId"] for each in tables["nat-private"]["Associations"])
-    site.ec2.replace_route_table_association(AssociationId=clients, RouteTableId=public)
+    (hosts,) = (each["RouteTableAssociationId"] for each in tables["nat-public"]["Associations"])
+    site.ec2.replace_route_table_association(AssociationId=hosts, RouteTableId=private)
 
 
 def change_role(site: Site) -> None:
@@ -128,7 +128,7 @@ def test_the_policy_is_enough_to_put_all_right(site: Site, pair: dict[str, Any],
     change_all(site)
     site.aws.settings.large_account = False  # there amazon.aws can't change an interface
     with site.user_with(OPERATOR_POLICY):
-        site.provision(**pair, provision_elastic_ips=[brought])
+        site.provision(**pair, provision_elastic_ips=[brought], provision_replace_default_routes=True)
         verified = site.play(
             "evernat.aws.verify", "--limit", "localhost", check=False, **pair, provision_elastic_ips=[brought]
         )
