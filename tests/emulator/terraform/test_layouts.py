@@ -86,6 +86,7 @@ class TestZones:
             "aws_cloudformation_stack.instances_ready[0]",
             "aws_cloudformation_stack.routes_ready[0]",
             "aws_s3_object.receipt[0]",
+            "terraform_data.revision",
         }
         assert {*root.routes()} == {*net.tables[1:3]}
 
