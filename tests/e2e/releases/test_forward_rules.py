@@ -7,12 +7,16 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
+
 from lab.account import CLIENT_ADDRESS
 from lab.lab import QUICK_DELAYS, Lab, LabSettings
 from lab.released import also_typed
 from tests.support.e2e.names import lab_name
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.released_cluster import build
+from tests.support.terraform.cluster import Clients, cluster_on_lab
+from tests.support.terraform.tofu import Failed
 
 ALLOW_LIST = """
 iptables -P FORWARD DROP
@@ -50,3 +54,33 @@ def test_site_refuses_an_allow_list_until_it_admits_the_test_client(tmp_path: Pa
             assert [rule.split(" -j ")[1].split()[0] for rule in rules[1:]] == [
                 "evernat-forward", "ACCEPT", "ACCEPT", "ACCEPT", "REJECT", "evernat-accept",
             ]  # fmt: skip
+
+
+@pytest.mark.usefixtures("installed")
+def test_terraform_refuses_a_catch_all_until_it_is_removed(tmp_path: Path) -> None:
+    with cluster_on_lab(lab_name("tfforward"), tmp_path) as cluster:
+
+        def on_nodes(script: str) -> list[str]:
+            return [cluster.run(host, "sh", "-c", script, check=False) for host in cluster.lab.pair()]
+
+        cluster.use_module("04dfcc98")
+        cluster.apply(zones={"a": cluster.zone(0)}, failover="floating_eni")
+        on_nodes("iptables -P FORWARD DROP; iptables -A FORWARD -j REJECT")
+        written = f"{STATE}; stat --format=%Y /usr/local/sbin/evernat-router"
+        identity, before = cluster.identity(), on_nodes(written)
+        with Clients(cluster.lab) as clients:
+            clients.add("client")
+            cluster.use_module()
+            with pytest.raises(Failed, match=r"upgrade\W+is\W+refused"):
+                cluster.apply()
+            assert on_nodes(written) == before
+
+            on_nodes("iptables -D FORWARD -j REJECT")
+            cluster.apply()
+            assert all(rules.endswith("-j evernat-accept\n") for rules in on_nodes("iptables -S FORWARD"))
+
+            cluster.use_module("04dfcc98")
+            cluster.apply()
+            [record] = clients.stop().values()
+        assert (record.died(), record.outages) == ([], ())
+        assert cluster.identity() == identity
