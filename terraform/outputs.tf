@@ -55,8 +55,8 @@ output "subnets_without_dns64" {
 }
 
 output "unfiltered_route_tables" {
-  description = "With an egress filter: the route tables whose route for `::/0` bypasses it."
-  value       = local.unfiltered_tables
+  description = "With an egress filter: the route tables with an IPv6 route that bypasses it, such as `::/0`."
+  value       = sort(distinct(local.unfiltered_routes[*].table))
 }
 
 output "route_tables_in_other_azs" {

@@ -53,9 +53,6 @@ locals {
     ]
   ])
 
-  # With an egress filter, the route tables that let IPv6 traffic pass by it.
-  unfiltered_tables = contains(["monitor", "enforce"], local.egress_mode) ? sort(setintersection(data.aws_route_tables.with_ipv6_default.ids, local.route_table_ids)) : []
-
   # Part of an error message. The routes of var.route_table_ids are identified by position, so shifting the list's
   # entries would delete routes that are in use.
   position_advice = "Another table there would delete that route. Add and remove entries only at the end, or use the input zones: see \"Switch from lists to zones\" in the module's documentation. To exchange only this table, apply with -replace and this route's address."
