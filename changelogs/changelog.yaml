@@ -733,3 +733,125 @@ releases:
     fragments:
     - guards.yml
     release_date: '2027-01-04'
+  0.8.0:
+    changes:
+      breaking_changes:
+      - A webhook's token or password is refused with ``http://`` to a public name
+        or address. Use ``https://``, or the server's private IP address.
+      - In enforce mode, an entry of ``router_egress`` with a path or query is refused,
+        because it allowed the whole host. Remove the path, or use a host name of
+        its own, such as a bucket's.
+      - Terraform - If a resource with ``create_before_destroy`` depends on the module,
+        giving a route table another key or zone needs a ``moved`` block. Without
+        one, ``apply`` fails with ``RouteAlreadyExists``, and the table keeps its
+        route. It could succeed and leave the table without a route. If your last
+        ``apply`` with an earlier release failed while it deleted a route, apply until
+        the plan is empty before you upgrade.
+      - Terraform - The module requires AWS provider 5.42 or later, which never lets
+        two resources manage one route. If your lock file has an earlier version,
+        run ``terraform init -upgrade``.
+      - 'The egress filter''s enforce mode is refused if a client route table has
+        a route for ``::/0``, another IPv6 route to the internet such as ``2000::/3``,
+        or ``64:ff9b::/96`` to another NAT. Delete the route, or add ``ipv6: unfiltered``
+        to ``router_egress``. If Terraform manages the route, delete it first with
+        ``apply -target``. Remove the key ``ipv6`` before a rollback.'
+      - The health check removes rules that you add to an ``evernat-*`` chain of iptables.
+        Move them to ``FORWARD`` or to a chain of your own.
+      - The playbook ``site`` refuses a ``provision_elastic_ips`` whose positions
+        have shifted because an instance lost or regained its route tables, if that
+        would release an egress IP. List the egress IP of each instance that has route
+        tables.
+      - With ``provision_network``, ``site`` refuses another working default route
+        in the private table, instead of replacing it. To keep the route, replace
+        ``provision_network`` with ``provision_subnet_id`` and the route tables that
+        lead to the cluster. To replace it, set ``provision_replace_default_routes``.
+      - 'With a floating ENI and ``router_firewall: iptables``, your ``DROP`` and
+        ``REJECT`` rules in ``FORWARD`` start to apply to the clients. Before you
+        upgrade, review ``iptables -S`` on each instance, and ``ip6tables -S`` with
+        NAT64. The upgrade is refused before any instance changes if the active node''s
+        rules would block ``evernat trace``. Remove or narrow the rule, or add the
+        message''s rule for the test client to your allow list.'
+      - '``site``, ``configure`` and the role ``router`` refuse filter settings that
+        are not in ``router_egress``, such as unindented keys, ``egress`` or ``router_egress_mode``.
+        Move them there. If such a variable is your own, rename it, or set ``router_egress:
+        {mode: off}`` if you use no filter. ``site`` also refuses a filter that is
+        set only for the cluster''s inventory host. Move it to the group ``evernat_hosts``.'
+      - '``teardown`` does not terminate an instance that only has the cluster''s
+        tags, such as one restored from a backup. If that instance uses the cluster''s
+        security group, instance profile or VPC, terminate or move it first.'
+      - bypass - asks before clients go around a firewall endpoint, transit gateway
+        or VPN through which the cluster sends, and stops without a terminal. To allow
+        that in an unattended bypass, pass ``-e bypass_unfiltered=true``. If you already
+        pass it for the egress filter, it accepts this too.
+      - check_plan.py - refuses a plan that moves clients or can disrupt a NAT if
+        the AWS CLI is missing, as it does if the CLI fails. Install the AWS CLI,
+        or pass ``--state-only``.
+      - check_plan.py - refuses an association or attachment whose target the plan
+        does not show, if that could be a NAT. Write the ID itself, apply its source
+        first with ``-target``, or add a data source ``aws_eip`` for an address outside
+        the state.
+      - check_plan.py - refuses every change that can take a NAT's address, association
+        or attachment, or stop its instance, while a route leads to it. This includes
+        in-place updates, replacements, and new resources that take the address or
+        the ENI. Move the routes first, or leave that change out of the step.
+      - site, configure, Terraform - keep a Pacemaker ban, such as one from ``crm_resource
+        --ban`` or ``--move``, and fail while it leaves the cluster without a standby.
+        If ``evernat status`` reports ``by-hand``, run the command that it prints
+        before you upgrade.
+      - tools/bypass.sh - stops before any change if clients would go around an enforcing
+        egress filter or a firewall. To accept that, set ``UNFILTERED=yes`` beside
+        ``CLUSTER`` and ``SUBNET``. Update the copies in your runbooks.
+      bugfixes:
+      - Backups and copies of AMIs, snapshots and launch templates are never launched
+        or deleted, and stop neither ``site`` nor ``teardown``, although they have
+        the cluster's tags.
+      - With ``provision_network``, a new entry in ``provision_tags`` does not make
+        ``site`` create the subnets again.
+      minor_changes:
+      - Adding iptables rules ahead of the cluster's, except NAT rules, no longer
+        counts as a repair or fails a monitor. ``evernat-router check`` reports it
+        as ``misplaced``.
+      - An instance that loses its last route table keeps its egress IP, disassociated,
+        and AWS charges for it. ``site`` prints the command that releases it.
+      - Terraform - New tag keys no longer fail with ``AlreadyExistsException`` if
+        a resource with ``create_before_destroy`` depends on the module. After a failure,
+        the next ``apply`` also waits for the routes.
+      - Terraform - ``apply`` reads the default and NAT64 routes back at its end,
+        and fails if a listed table lacks one.
+      - With ``provision_network``, ``site`` leaves a working default route of the
+        public table, and a subnet that has another route table, and warns of them.
+        To undo such a change, delete the route or the association, and run ``site``.
+      - '``evernat trace`` and ``evernat status`` name the chain that holds a blocking
+        rule, such as ``DOCKER-USER``, instead of the chain that jumps to it.'
+      - '``evernat-router apply`` no longer hangs with iptables-legacy, and ``evernat-router
+        check`` stays quick with hundreds of client networks.'
+      - '``router_egress`` without a value means no filter, and gets no warning.'
+      - '``verify`` warns of an IPv6 route that goes around the egress filter.'
+      - bypass - prefers a gateway behind the cluster's firewall also if the cluster's
+        own endpoint or ENI was deleted, or if routes for ``0.0.0.0/1`` and ``128.0.0.0/1``
+        lead to the firewall. A gateway behind a firewall endpoint is only the last
+        resort of a cluster behind a transit gateway.
+      - check_plan.py - accepts the removal of an ordinary server's Elastic IP with
+        a warning if the AWS CLI fails.
+      - check_plan.py - reads the route tables of all VPCs for a NAT instance, whose
+        ENIs can be in several.
+      release_summary: Released on 2027-01-04. Ordinary edits and neighbors do not
+        cost an egress IP, a backup, a route or a ban, and nothing goes around the
+        egress filter or your firewall rules without your consent. Several inputs
+        that were accepted are refused, so read the required actions before you upgrade.
+      security_fixes:
+      - An ``ACCEPT`` rule in a chain of your own no longer lets other sources than
+        the clients through the NAT, or lets clients reach link-local addresses.
+      - 'With ``router_firewall: iptables``, client traffic skipped your rules in
+        ``FORWARD``, also in ``ip6tables`` with NAT64. They now apply from the next
+        health check. A ``DROP`` policy still blocks no client.'
+    fragments:
+    - bans.yml
+    - bypass.yml
+    - forward.yml
+    - plancheck.yml
+    - provision.yml
+    - settings.yml
+    - summary.yml
+    - terraform.yml
+    release_date: '2027-01-04'

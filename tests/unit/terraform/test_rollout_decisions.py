@@ -502,8 +502,8 @@ def test_every_secret_setting_stays_out_of_the_inventory():
 
 def floating(revision, collection, **options):
     nodes = [{"name": "nat-a"}, {"name": "nat-b"}]
-    changes = {"variables": {"cluster_nodes": nodes, "cluster_name": revision}, "collection_version": collection, **options}
-    made = dataclasses.replace(config("ab", revision), **changes)
+    variables = {"cluster_nodes": nodes, "cluster_name": revision}
+    made = dataclasses.replace(config("ab", revision), variables=variables, collection_version=collection, **options)
     return Target(made, made.variables, layout.describe(nodes))
 
 
