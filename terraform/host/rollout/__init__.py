@@ -11,6 +11,7 @@ From the configuration and the reports of all instances, each one decides on its
   failure and returns to the last working configuration, and the others do not try.
 - With a floating ENI, the active instance checks a new release before any instance applies it.
 - A change of the members or of an egress IP is applied in stages, which all instances pass together.
+  A removed instance that is still running leaves the cluster before the last stage.
 - A new egress IP, or that of another NAT, is associated last, when all instances are ready for it (the cutover).
 - A change in the VPC, such as a new subnet of a served route table, is applied by all instances at once.
 - An instance with an outdated image or type hands its traffic over and terminates itself, one at a time.

@@ -33,6 +33,7 @@ class Step(enum.Enum):
     CHECK = "checking a change"
     PREPARE = "changing its routing"
     STOP = "stopping the cluster to renumber the nodes"
+    LEAVE = "leaving the cluster"
     CUT_OVER = "moving the egress IPs and routes to the cluster"
     REPLACE = "handing over, to be replaced"
     DISCARD = "terminating, because it is outdated and not in use"
@@ -63,6 +64,10 @@ class ClusterView:
     @property
     def peers(self) -> list[str]:
         return [name for name in layout.names(self.target.layout) if name != self.host]
+
+    @property
+    def is_removed(self) -> bool:
+        return self.host not in layout.names(self.target.layout)
 
     def behind(self, stage: int, names: Iterable[str]) -> list[str]:
         """Return those of the named instances that have not completed a stage, or are gone."""
@@ -110,8 +115,8 @@ def next_step(view: ClusterView) -> Decision:
     own, target = view.own, view.target
     if own.outdated and not own.layout and own.role != ACTIVE:
         return Decision(Step.DISCARD)
-    if view.host not in layout.names(target.layout):
-        return Decision(Step.WAIT, "the configuration does not include this instance")
+    if view.is_removed:
+        return _leave(view)
     if not own.layout:
         return _join(view)
     if own.layout != target.layout:
@@ -138,6 +143,16 @@ def _join(view: ClusterView) -> Decision:
     return _wait_for(awaited, "to apply the new list of members")
 
 
+def _leave(view: ClusterView) -> Decision:
+    """Leave before the others drop this node. Otherwise it would be a cluster of its own, and take addresses.
+
+    Terraform terminates a removed instance first, unless a caller has passed create_before_destroy on to the module.
+    """
+    if view.own.progress(view.target) < PREPARED and not view.behind(PREPARED, view.peers):
+        return Decision(Step.LEAVE)
+    return Decision(Step.WAIT, "the configuration does not include this instance")
+
+
 def _change_together(view: ClusterView) -> Decision:
     progress = view.own.progress(view.target)
     if progress < CHECKED:
@@ -150,7 +165,8 @@ def _change_together(view: ClusterView) -> Decision:
         layouts: list[Layout] = [report.layout for report in view.reports.values()]
         must_stop = any(layout.needs_restart(each, view.target.layout) for each in layouts)
         return Decision(Step.STOP if must_stop else Step.PREPARE)
-    return Decision(Step.APPLY)
+    removed = [name for name in readiness.online(view.own.status) if name not in layout.names(view.target.layout)]
+    return _wait_for(removed, "to leave the cluster") if removed else Decision(Step.APPLY)
 
 
 def _unchecked(view: ClusterView) -> list[str]:

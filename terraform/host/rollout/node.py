@@ -29,6 +29,7 @@ BOOTSTRAP_FILE = LAUNCH_VALUES_FILE.with_name("bucket.py")
 # The Ansible variables that were last applied. The playbooks verify, switchover, trial and upgrade read them.
 APPLIED_INVENTORY_FILE = Path("/etc/evernat/inventory.json")
 ROLLOUT_STATUS_FILE = Path("/var/lib/evernat/terraform.json")  # read by `evernat status`
+COROSYNC_FILE = Path("/etc/corosync/corosync.conf")
 EVERNAT_COMMAND = "/usr/local/bin/evernat"
 SECRET_VARIABLES = ("cluster_authkey", "monitoring_webhook", "monitoring_webhook_token")
 ATTACH_TIMEOUT_SECONDS = 60.0  # an instance that is shutting down may still have the ENI
@@ -269,10 +270,15 @@ class Node:
             _set_meta_attribute(home, "maintenance", "true")
 
     def stop_cluster(self) -> None:
-        """Stop everything without a failover. Without corosync.conf, the playbook builds the cluster afresh."""
+        """Stop everything without a failover."""
         output_of("crm_attribute", "--type", "crm_config", "--name", "stop-all-resources", "--update", "true")
-        run("systemctl", "stop", "pacemaker.service", "corosync.service")
-        Path("/etc/corosync/corosync.conf").unlink(missing_ok=True)
+        self.leave_cluster()
+
+    def leave_cluster(self) -> None:
+        """Stop this node, also after a reboot. Without corosync.conf, the playbook configures it afresh."""
+        if COROSYNC_FILE.exists():
+            run("systemctl", "stop", "pacemaker.service", "corosync.service")
+            COROSYNC_FILE.unlink()
 
 
 def _leave_unmanaged(mac: str) -> None:

@@ -24,6 +24,10 @@ def _node(status: Json, host: str) -> Json:
     return next((each for each in status.get("hosts") or () if each["name"] == host), {})
 
 
+def online(status: Json) -> list[str]:
+    return [each["name"] for each in status.get("hosts") or () if each["online"]]
+
+
 def role(status: Json, host: str) -> str:
     """Return ACTIVE or STANDBY, or an empty string if the node is offline."""
     node = _node(status, host)

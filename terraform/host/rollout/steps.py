@@ -44,6 +44,7 @@ class Steps:
             Step.CHECK: self._check,
             Step.PREPARE: self._prepare,  # change this instance's routing
             Step.STOP: self._stop,  # stop the cluster to renumber its nodes
+            Step.LEAVE: self._leave,
             Step.CUT_OVER: self._cut_over,
             Step.REPLACE: self._replace,
             Step.DISCARD: lambda _target: self._cloud.terminate(),
@@ -122,6 +123,11 @@ class Steps:
     def _stop(self, target: Target) -> None:
         self._begin_change()
         self._node.stop_cluster()
+        self._complete(PREPARED, target)
+
+    def _leave(self, target: Target) -> None:
+        self._begin_change()
+        self._node.leave_cluster()
         self._complete(PREPARED, target)
 
     def _replace(self, _target: Target) -> None:

@@ -368,6 +368,25 @@ def test_removing_the_first_zone_stops_only_a_cluster_that_was_never_complete(re
     assert steps(target("bc", "shrunk", recorded), GROWN, b=checked, c=checked) == {"b": step, "c": step}
 
 
+def test_a_removed_instance_that_still_runs_leaves_before_the_others_drop_it():
+    shrunk = target("bc", "shrunk", GROWN)
+
+    def at(stage, *online):
+        return running(GROWN, stage=stage, stage_of="shrunk", status=status(*online))
+
+    checked, prepared = (at(stage, "nat-a", "nat-b", "nat-c") for stage in (CHECKED, PREPARED))
+    assert steps(shrunk, GROWN, a=running(GROWN), b=prepared, c=checked)["a"] == Step.WAIT
+    found = steps(shrunk, GROWN, a=running(GROWN), b=prepared, c=prepared)
+    assert found == {"a": Step.LEAVE, "b": Step.WAIT, "c": Step.WAIT}
+    alone = at(PREPARED, "nat-b", "nat-c")
+    assert steps(shrunk, GROWN, a=at(PREPARED), b=alone, c=alone) == {"a": Step.WAIT, "b": Step.APPLY, "c": Step.APPLY}
+
+
+def test_an_instance_that_has_left_returns_if_the_change_is_rejected():
+    left = running(GROWN, "", digest="", stage=PREPARED, stage_of="shrunk", status={})
+    assert steps(GROWN, GROWN, a=left, b=running(GROWN), c=running(GROWN))["a"] == Step.APPLY
+
+
 def test_outdated_instances_are_replaced_one_at_a_time_the_standby_first():
     active, standby = running(OLD, outdated=["image_id"]), running(OLD, "standby", outdated=["image_id"])
     assert steps(OLD, OLD, a=active, b=standby) == {"a": Step.WAIT, "b": Step.REPLACE}
