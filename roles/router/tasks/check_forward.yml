@@ -17,4 +17,4 @@
   ansible.builtin.fail:
     msg: "{{ __router_forward.stdout or 'Your rules in FORWARD could not be tested: ' ~ __router_forward.stderr }}"
   any_errors_fatal: true
-  when: __router_forward.rc | default(0) != 0 and not __router_hands_over | default(false)
+  when: __router_forward.rc | default(0) != 0 and not __router_hands_over

@@ -94,3 +94,5 @@ __router_sync_entries: "{{ __router_conntrack.nf_conntrack_max | int * 2 }}"
 # conntrackd commits 8,192 buckets per step. After a commit of a single step, it ignores all further commits and flushes.
 __router_sync_hash: "{{ [(__router_conntrack.nf_conntrack_max | int / 4) | int, 16384] | max }}"
 __router_sync_burst: "{{ [[__router_conntrack.nf_conntrack_max | int * 64, 8388608] | max, 67108864] | min }}"
+# Whether Terraform's hand_over is set. Its rollout passes the value, for tasks/check_forward.yml.
+__router_hands_over: false
