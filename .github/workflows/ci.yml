@@ -27,7 +27,7 @@ jobs:
           - name: Static checks and unit tests
             suites: lint docs docsite sanity units unit packaging snapshots simulation debian harness/faults harness/mutants harness/runner
           - name: Ansible against the emulator
-            suites: emulator/ansible emulator/plugins
+            suites: emulator/ansible emulator/plugins cores
           - name: Terraform against the emulator
             suites: emulator/terraform
             opentofu: true
