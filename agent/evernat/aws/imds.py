@@ -9,11 +9,11 @@ import time
 from typing import Any
 from urllib.parse import quote
 
+from _evernat_core import parsers
 from _evernat_core.api import ApiError
 from evernat.aws.http_client import HttpClient
 from evernat.aws.signature import Credentials
 from evernat.state import identity
-from evernat.util import parsers
 
 METADATA_URL = "http://169.254.169.254"
 METADATA_TOKEN_SECONDS = 60  # lifetime of a session token

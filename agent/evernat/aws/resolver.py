@@ -18,8 +18,8 @@ import socket
 import threading
 import time
 
+from _evernat_core import parsers
 from evernat.state import directory
-from evernat.util import parsers
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

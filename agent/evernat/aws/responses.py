@@ -6,10 +6,10 @@ from __future__ import annotations
 
 from xml.etree import ElementTree
 
+from _evernat_core import parsers
 from _evernat_core.api import ApiError, error_from_response
 from _evernat_core.eni_plan import Attachment, Interface
 from evernat.aws.http_client import Response, seconds_since_epoch
-from evernat.util import parsers
 from evernat.util.log import one_line
 
 STALE_SECONDS = 12.0  # how long a write may take to appear in responses

@@ -21,6 +21,7 @@ import time
 from typing import TYPE_CHECKING
 
 from _evernat_core import problems
+from _evernat_core.parsers import number
 from evernat.cli import option_parser, status, usage
 from evernat.health import fixes, snapshot, troubles
 from evernat.kernel import netconfig
@@ -31,7 +32,6 @@ from evernat.resources.eip import cleanup
 from evernat.state import moves
 from evernat.util.deadline import Deadline
 from evernat.util.log import one_line
-from evernat.util.parsers import number
 from evernat.watcher.probes import Probes, pause
 
 if TYPE_CHECKING:

@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from evernat.util.parsers import number, words
+from _evernat_core.parsers import number, words
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -15,7 +15,7 @@ import os
 import sys
 from concurrent.futures import ThreadPoolExecutor, wait
 
-from _evernat_core import fix_phrases
+from _evernat_core import fix_phrases, parsers
 from _evernat_core.egress import WEB_PORTS
 from evernat.aws import resolver
 from evernat.aws.endpoint import FALLBACK_URL, address_of, ec2_endpoint, is_vpc_address
@@ -25,7 +25,6 @@ from evernat.health import egress, fixes, reports, snapshot, troubles
 from evernat.kernel import data_path, foreign_rules, ipv6_router, netconfig, syn_probe, translator
 from evernat.kernel.syn_probe import ProbeUnavailable
 from evernat.state import cutover, findings, managed
-from evernat.util import parsers
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -10,10 +10,10 @@ from __future__ import annotations
 
 from xml.etree import ElementTree
 
+from _evernat_core.parsers import number
 from evernat.pacemaker.names import BARRED, FLOATING_ENI, REPLICA, TAKEN_BACK, WANTED, Service
 from evernat.pacemaker.ocf import OCF_DEGRADED, OCF_NOT_RUNNING
 from evernat.util.log import one_line
-from evernat.util.parsers import number
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -16,11 +16,11 @@ import sys
 import time
 from typing import TYPE_CHECKING, TypeVar
 
+from _evernat_core import parsers
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from evernat.aws import session
 from evernat.aws.imds import Metadata, find_instance_id
 from evernat.pacemaker import ocf
-from evernat.util import parsers
 from evernat.util.deadline import Deadline
 from evernat.util.log import Log, one_line
 

@@ -11,8 +11,8 @@ import os
 import signal
 import sys
 
+from _evernat_core import parsers
 from evernat import __version__
-from evernat.util import parsers
 from evernat.util.deadline import Deadline
 from evernat.util.log import MAX_REASON_CHARS, Log, one_line
 

@@ -11,8 +11,8 @@ from __future__ import annotations
 import os
 import subprocess
 
+from _evernat_core.parsers import number
 from evernat.util import process
-from evernat.util.parsers import number
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -4,10 +4,10 @@
 
 from __future__ import annotations
 
+from _evernat_core import parsers
 from evernat.kernel.netconfig import LinkConfig
 from evernat.pacemaker import ocf
 from evernat.pacemaker.ocf import parameter
-from evernat.util import parsers
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

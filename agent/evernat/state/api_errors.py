@@ -8,7 +8,7 @@ import contextlib
 import fcntl
 import os
 
-from evernat.util import parsers
+from _evernat_core import parsers
 
 COUNTS_FILE = "/run/evernat-api-errors"  # lines of "CODE COUNT"; cleared by a reboot
 MAX_CODES = 50  # further distinct codes are counted as OTHER_CODE

@@ -12,7 +12,7 @@ import contextlib
 import os
 import time
 
-from evernat.util import parsers
+from _evernat_core import parsers
 
 COUNT_FILE = "/run/evernat-{}.starts"  # one line: the count, and the time of the last start or stop (monotonic seconds)
 START_SECONDS = 600.0  # a stop ignores a count that is older than this; no start takes this long

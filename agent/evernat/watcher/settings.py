@@ -8,10 +8,10 @@ The agent runs the "watcher", a daemon that pings the ENI that carries client tr
 
 from __future__ import annotations
 
+from _evernat_core import parsers
 from evernat.pacemaker import ocf
 from evernat.pacemaker.names import BARRED, Service
 from evernat.pacemaker.ocf import parameter
-from evernat.util import parsers
 
 
 def _repairable(text: str) -> str:

@@ -19,14 +19,13 @@ import sys
 import time
 from typing import TYPE_CHECKING, Any, Callable, Union
 
-from _evernat_core import problems
+from _evernat_core import parsers, problems
 from _evernat_core.api import ApiError
 from evernat import __version__
 from evernat.cli import usage
 from evernat.cli.measure.base import Refused
 from evernat.health import snapshot, troubles
 from evernat.kernel import netconfig
-from evernat.util import parsers
 from evernat.util.log import one_line
 from evernat.util.process import run
 

@@ -13,7 +13,7 @@ mark and trusts only a response that contains it. Such a response also reflects 
 
 from __future__ import annotations
 
-from evernat.util.parsers import number
+from _evernat_core.parsers import number
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

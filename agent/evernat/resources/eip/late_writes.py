@@ -9,8 +9,8 @@ from __future__ import annotations
 
 import time
 
+from _evernat_core.parsers import number
 from evernat.state.flags import LATE_ASSOCIATION, Flag
-from evernat.util.parsers import number
 
 LATE_SECONDS = 900.0  # EC2 rejects an older request with RequestExpired
 

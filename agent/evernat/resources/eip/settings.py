@@ -8,10 +8,10 @@ The descriptions appear in the agent's meta-data. In them, "clients" are the ins
 
 from __future__ import annotations
 
+from _evernat_core import parsers
 from evernat.kernel.netconfig import PermanentLinkConfig
 from evernat.pacemaker.ocf import parameter
 from evernat.resources import settings as common_settings
-from evernat.util import parsers
 
 
 class Settings(common_settings.Settings):

@@ -8,9 +8,9 @@ the output of its meta-data action.
 
 from __future__ import annotations
 
+from _evernat_core import parsers
 from evernat.pacemaker.ocf import parameter
 from evernat.resources import settings as common_settings
-from evernat.util import parsers
 
 
 class Settings(common_settings.Settings):

@@ -14,11 +14,12 @@ from xml.etree import ElementTree
 
 import pytest
 
+from _evernat_core import parsers
 from evernat.pacemaker import ocf
 from evernat.pacemaker.ocf import Action, Agent, Failure, parameter
 from evernat.resources.eip.agent import AGENT as EIP
 from evernat.resources.eni.agent import AGENT as ENI
-from evernat.util import lock, parsers
+from evernat.util import lock
 from evernat.util.deadline import Deadline
 from evernat.util.lock import Lock, is_locked, last_action
 from evernat.util.log import MAX_REASON_CHARS, Log

@@ -16,13 +16,14 @@ from unittest.mock import Mock
 
 import pytest
 
+from _evernat_core import parsers
 from _evernat_core.drift import Finding
 from evernat.aws.endpoint import address_of, ec2_endpoint
 from evernat.kernel import data_path, icmp, netlink
 from evernat.pacemaker import commands, ocf
 from evernat.resources import repair
 from evernat.state import findings
-from evernat.util import lock, parsers
+from evernat.util import lock
 from evernat.util.deadline import Deadline
 from evernat.watcher import agent, heartbeat, loop
 from evernat.watcher import daemon as watcher_daemon

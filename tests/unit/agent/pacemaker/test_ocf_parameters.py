@@ -9,10 +9,10 @@ from collections.abc import Callable
 import pytest
 from hypothesis import given
 
+from _evernat_core import parsers
 from evernat.pacemaker import ocf
 from evernat.resources.eip.agent import AGENT as EIP
 from evernat.resources.eni.agent import AGENT as ENI
-from evernat.util import parsers
 from evernat.watcher.agent import AGENT as WATCH
 from tests.support.node.malformed import broken, outcome
 

@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Parse and validate OCF parameters and command-line arguments.
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+"""Parse and validate OCF parameters and command-line arguments. No I/O. PRIVATE to the collection.
 
 A parser raises ValueError with a phrase such as "not a MAC address". The caller builds the full message from it:
 "VALUE is not a MAC address".
