@@ -42,6 +42,7 @@ _value:
 
 TRAFFIC_PACKAGE_DIR = Path(__file__).resolve().parent.parent / "module_utils" / "_traffic"
 SHARED_MODULES = ("__init__", "protocol")
+OWN_MODULES = {"client": ("client", "excerpts"), "server": ("server",)}
 
 
 def trial_program(name: str) -> str:
@@ -51,7 +52,7 @@ def trial_program(name: str) -> str:
     """
     packed = io.BytesIO()
     with zipfile.ZipFile(packed, "w", zipfile.ZIP_DEFLATED) as archive:
-        for module in (*SHARED_MODULES, name):
+        for module in (*SHARED_MODULES, *OWN_MODULES[name]):
             source = (TRAFFIC_PACKAGE_DIR / f"{module}.py").read_text()
             archive.writestr(zipfile.ZipInfo(f"traffic/{module}.py"), source, zipfile.ZIP_DEFLATED)
     return base64.encodebytes(packed.getvalue()).decode()

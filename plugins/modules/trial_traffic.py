@@ -22,7 +22,9 @@ options:
     type: str
     required: true
   since:
-    description: Evaluate only the traffic after this time. Use the RV(moment) of an earlier task.
+    description:
+      - Evaluate only the traffic after this time. Use the RV(moment) of an earlier task.
+      - Without it, the packet statistics cover about the last 10 seconds.
     type: float
   timeout:
     description: The seconds to wait. After a timeout, RV(settled) is V(false).
@@ -117,6 +119,8 @@ def main() -> None:
         supports_check_mode=True,
     )
     url, since, timeout = (module.params[name] for name in ("url", "since", "timeout"))
+    if since is not None:
+        url += f"{'&' if '?' in url else '?'}since={since}"  # for _traffic/excerpts.py
 
     def read() -> str:
         try:

@@ -25,8 +25,8 @@ def run(read: Callable[[], str], since: Optional[float], timeout: float, clock: 
     """Wait until the test traffic is stable, and return its statistics.
 
     `since` is the time of the fault from which traffic must recover. If it is None, wait for traffic to start.
-    `read` returns the record's text, which is empty until the file exists. After a timeout, the statistics are still
-    returned, with `settled` false.
+    `read` returns the record or an excerpt of it, which is empty until the client has started. After a timeout, the
+    statistics are still returned, with `settled` false.
     """
     deadline = clock.now() + timeout
     while True:

@@ -18,15 +18,15 @@ USER_DATA_MAX = 16384  # bytes that EC2 takes
 SCRIPT = 1000  # around the program
 
 
-@pytest.mark.parametrize("name", ["client", "server"])
-def test_a_program_fits_into_user_data_and_runs(name: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize(("name", "module"), [("client", "client"), ("client", "excerpts"), ("server", "server")])
+def test_a_program_fits_into_user_data_and_runs(name: str, module: str, tmp_path: Path) -> None:
     packed = trial_program(name)
     assert packed == trial_program(name)
     assert len(packed) + SCRIPT < USER_DATA_MAX
     (tmp_path / "traffic.zip").write_bytes(base64.b64decode(packed))
-    assert f"traffic/{name}.py" in zipfile.ZipFile(io.BytesIO(base64.b64decode(packed))).namelist()
+    assert f"traffic/{module}.py" in zipfile.ZipFile(io.BytesIO(base64.b64decode(packed))).namelist()
     done = subprocess.run(
-        [sys.executable, "-m", f"traffic.{name}", "--help"],
+        [sys.executable, "-m", f"traffic.{module}", "--help"],
         env={"PYTHONPATH": "traffic.zip"}, cwd=tmp_path, capture_output=True, text=True, timeout=30, check=True,
     )  # fmt: skip
     assert "usage" in done.stdout
