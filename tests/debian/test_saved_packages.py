@@ -69,23 +69,45 @@ def test_a_planted_package_is_refused(tmp_path, signed, forged):
     assert download(tmp_path, signed[1], in_release, index, PLANTED) is None
 
 
-@pytest.mark.parametrize(("dead", "is_enough"), [("backports", True), ("main", False), ("security", False)])
-def test_a_new_instance_needs_only_debians_main_and_security_sources(tmp_path, monkeypatch, dead, is_enough):
+def new_instance(tmp_path, monkeypatch, dead, **ansible_core):
+    """Return a node and its `Packages`, without the source `dead` and without a mirror in the bucket."""
     mirror = Mirror(tmp_path / "mirror")
     mirror.offer("security")
     mirror.offer("backports", release="")
-    mirror.offer("main", mirror.build("ansible-core", 1), mirror.build("pacemaker", 1), release="")
-    shutil.rmtree(mirror.folder / dead)
+    mirror.offer("main", mirror.build("ansible-core", 1, **ansible_core), mirror.build("pacemaker", 1), release="")
+    if dead:
+        shutil.rmtree(mirror.folder / dead)
     node = AptRoot(tmp_path, mirror)
     for name in ("main", "security", "backports"):
         node.add_source(name)
     for name, value in node.environment.items():
         monkeypatch.setenv(name, value)
-    packages = Packages(SimpleNamespace(get=lambda key: None), tmp_path, "ami-1")  # the bucket has no mirror
+    packages = Packages(SimpleNamespace(get=lambda key: None), tmp_path, "ami-1")
     monkeypatch.setattr(packages, "end_fallback", lambda: None)  # it would unset this test's APT_CONFIG
+    return node, packages
+
+
+@pytest.mark.parametrize(("dead", "is_enough"), [("backports", True), ("main", False), ("security", False)])
+def test_a_new_instance_needs_only_debians_main_and_security_sources(tmp_path, monkeypatch, dead, is_enough):
+    node, packages = new_instance(tmp_path, monkeypatch, dead)
     if is_enough:
         packages.install_ansible()
         assert node.state("ansible-core") == "1 installed"
     else:
-        with pytest.raises(CommandError, match=dead):
+        with pytest.raises(CommandError, match=f"mirror/{dead}"):
             packages.install_ansible()
+
+
+@pytest.mark.parametrize("dead", ["", "backports"])
+@pytest.mark.parametrize(
+    ("fault", "reason"),
+    [
+        ({"fields": "Depends: one, two, three\n"}, "ansible-core : Depends: one but it is not installable"),
+        ({"postinst": "exit 7"}, "post-installation script subprocess returned error exit status 7"),
+    ],
+    ids=["dependencies", "script"],
+)
+def test_a_failed_installation_gives_apts_reason(tmp_path, monkeypatch, dead, fault, reason):
+    _node, packages = new_instance(tmp_path, monkeypatch, dead, **fault)
+    with pytest.raises(CommandError, match=reason):
+        packages.install_ansible()

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import fcntl
 import os
+import re
 import shlex
 import struct
 import subprocess
@@ -25,6 +26,8 @@ LOCK_SECONDS = 300.0
 POLL_SECONDS = 1.0
 NOT_FINISHED = -1  # the exit code for a command that could not start, or has timed out
 FLOCK_STRUCT = "hhqqi"  # Linux's struct flock: type, whence, start, length and PID
+# A heading and the first of its indented lines.
+CAUSE_PATTERN = r"^(?:The following packages have unmet dependencies:|dpkg: error).*(?:\n .*){0,5}"
 
 
 class PackageError(Exception):
@@ -132,3 +135,9 @@ def error_of(done: subprocess.CompletedProcess[str]) -> str:
     lines = [line.strip() for line in (done.stderr or done.stdout).splitlines()]
     errors = [line.removeprefix("E: ") for line in lines if line.startswith("E: ")]
     return " ".join(errors[:2] or lines[-3:]) or f"{done.args[0]} ended with {done.returncode}"
+
+
+def cause_in(output: str) -> str:
+    """Return the unmet dependencies or dpkg's first error in one line, or "". apt's own errors name neither."""
+    found = re.search(CAUSE_PATTERN, output, re.MULTILINE)
+    return f"{' '.join(found[0].split()).rstrip('.')}." if found else ""

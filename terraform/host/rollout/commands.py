@@ -11,6 +11,8 @@ import subprocess
 from collections.abc import Mapping
 from pathlib import Path
 
+from _evernat_core.apt import cause_in
+
 COMMAND_TIMEOUT_SECONDS = 1200
 ENVIRONMENT = {"HOME": "/root", "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"}
 
@@ -18,18 +20,20 @@ ENVIRONMENT = {"HOME": "/root", "LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninte
 class CommandError(Exception):
     """A program has failed. The message gives the cause in one line, and `output` has the full output."""
 
-    def __init__(self, program: str, output: str) -> None:
-        super().__init__(failure_reason(output) or f"{program} failed without output")
+    def __init__(self, program: str, output: str, reason: str = "") -> None:
+        super().__init__(reason or failure_reason(output) or f"{program} failed without output")
         self.output = output
 
 
 def failure_reason(output: str) -> str:
-    """Return the message of Ansible's failed task, or else the last three lines of the output."""
+    """Return the message of Ansible's failed task, or apt's first errors and their cause, or the last three lines."""
     for result in reversed(re.findall(r"^fatal: .*? => (\{.*\})$", output, re.MULTILINE)):
         try:
             return " ".join(str(json.loads(result)["msg"]).split())
         except (ValueError, KeyError):
             continue
+    if apt_errors := re.findall(r"^E: .*", output, re.MULTILINE):
+        return " ".join(" ".join([*apt_errors[:2], cause_in(output)]).split())
     return " ".join(" ".join(output.strip().splitlines()[-3:]).split())
 
 

@@ -53,15 +53,17 @@ class Packages:
         self.end_fallback()
         try:
             run(*APT_UPDATE)
-        except CommandError:
-            if _has_essential_sources():
+        except CommandError as error:
+            obstacle = _why_sources_do_not_suffice()
+            if not obstacle:
                 print("An apt source has failed. Continuing with the others.")
             elif saved := self._get_mirror():
                 print("Debian's mirrors cannot be reached. Using the packages in the bucket.")
                 os.environ["APT_CONFIG"] = str(unpack_mirror(saved.body, FALLBACK_MIRROR_DIR, Path("/"), _suites()))
                 run(*APT_UPDATE)
             else:
-                raise
+                reason = f"{obstacle} The refresh of the package lists failed too: {error}"
+                raise CommandError("apt", error.output, reason) from error
         run(*APT, "install", "--no-install-recommends", "ansible-core")
 
     def end_fallback(self) -> None:
@@ -121,13 +123,14 @@ def unpack_mirror(archive: bytes, folder: Path, root: Path, suites: list[str]) -
     return folder / "apt.conf"
 
 
-def _has_essential_sources() -> bool:
-    """Return whether apt has Debian's security updates and the cluster's packages, after a partly failed update."""
+def _why_sources_do_not_suffice() -> str:
+    """Return why apt cannot install the cluster's packages with Debian's security updates, or "" if it can."""
     try:
         run(*APT, "--simulate", "install", "--no-install-recommends", "ansible-core", "pacemaker")
-        return apt_sources.has_security(apt_sources.release_files(Apt(print)))
-    except (CommandError, PackageError):
-        return False
+        has_security = apt_sources.has_security(apt_sources.release_files(Apt(print)))
+    except (CommandError, PackageError) as error:
+        return f"{str(error).rstrip('.')}."
+    return "" if has_security else "apt has no source of Debian's security updates."
 
 
 def _suites() -> list[str]:

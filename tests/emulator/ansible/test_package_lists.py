@@ -144,6 +144,19 @@ def test_check_mode_refreshes_nothing(node, lists):
     assert ("changed=1" if lists == "current" else "No package matching") in done.stdout
 
 
+def errors_in(output):
+    """Return the text of Ansible's [ERROR] message, and its line with the task's result."""
+    before, _fatal, result = output.partition("fatal: ")
+    return " ".join(before.partition("[ERROR]")[2].split()), result.splitlines()[0]
+
+
+def test_an_unmet_dependency_is_named(node, mirror):
+    mirror.offer("main", mirror.build("third", 1, "Depends: absent\n"))
+    error, _result = errors_in(node.install("third").stdout)
+    assert "third : Depends: absent but it is not installable" in error
+    assert "refresh" not in error
+
+
 # The apt module makes five attempts at a refresh, which takes half a minute.
 
 
@@ -163,3 +176,15 @@ def test_a_run_can_be_repeated_once_the_mirror_works(node):
     assert "Failed to update apt cache" in node.install("first").stdout
     node.server.broken.clear()
     node.assert_installs("first")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_recent", [False, True], ids=["old lists", "recent lists"])
+def test_a_broken_source_does_not_hide_why_an_installation_fails(node, mirror, is_recent):
+    mirror.offer("main", mirror.build("third", 1, "Depends: absent\n"))
+    if is_recent:
+        node.apt_get("update")
+    node.add_source("retired")
+    for text in errors_in(node.install("third").stdout):
+        assert "Depends: absent but it is not installable" in text
+        assert "Failed to update apt cache" in text
