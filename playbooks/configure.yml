@@ -33,6 +33,8 @@
   become_method: ansible.builtin.sudo
   gather_facts: false
   any_errors_fatal: true
+  vars:
+    __configure_is_terraform: "{{ __configure_wanted.cluster.managed_by == 'terraform' }}"
   tasks:
     # nat_pair_parts also derives this node's role variables from the inventory, and returns them as `variables`.
     - name: Validate the settings before making changes
@@ -41,11 +43,8 @@
       tags: [always, check]
 
     # add_host runs only once per play, so it loops over the hosts.
-    # cluster_managed_by is "configure" unless the inventory sets it. It is read from hostvars, which excludes the role's default.
     - name: Set each node's role variables
-      ansible.builtin.add_host: >-
-        {{ hostvars[item].__configure_node.variables
-           | combine({'name': item, 'cluster_managed_by': hostvars[item].cluster_managed_by | default('configure', true)}) }}
+      ansible.builtin.add_host: "{{ hostvars[item].__configure_node.variables | combine({'name': item}) }}"
       loop: "{{ ansible_play_hosts }}"
       changed_when: false
       tags: [always, check]
@@ -67,10 +66,10 @@
 
     - name: Check that each node has its NAT ENI for Elastic IP failover
       ansible.builtin.assert:
-        that: cluster_eni_mac in __configure_macs
+        that: __configure_wanted.cluster.eni_mac in __configure_macs
         fail_msg: >-
-          {{ inventory_hostname }} has no interface with the mac_address {{ cluster_eni_mac }}, only {{ __configure_macs | join(' and ') }}.
-          Attach {{ cluster_eni_id }} to it, or correct cluster_nodes.
+          {{ inventory_hostname }} has no interface with the mac_address {{ __configure_wanted.cluster.eni_mac }}, only {{ __configure_macs | join(' and ') }}.
+          Attach {{ __configure_wanted.cluster.eni_id }} to it, or correct cluster_nodes.
         quiet: true
       when: __configure_node.variables.cluster_services is defined
       vars:
@@ -91,7 +90,7 @@
         name: evernat.aws.cluster
         tasks_from: hold_patching
         rolespec_validate: false
-      when: cluster_managed_by != 'terraform'  # its rollout coordinates with the window itself
+      when: not __configure_is_terraform  # its rollout coordinates with the window itself
       tags: [router, cluster, monitoring]
 
     # The marker expires if this run fails (agent/evernat/state/change_marker.py). Terraform's rollout sets it itself.
@@ -101,7 +100,7 @@
         state: touch
         mode: "0644"
       changed_when: false
-      when: cluster_services | default([]) | length > 0 and cluster_managed_by != 'terraform'
+      when: __configure_wanted.cluster.services | length > 0 and not __configure_is_terraform
       tags: [router, cluster]
 
     - name: Configure NAT routing
@@ -122,7 +121,7 @@
         path: /run/evernat-rollout
         state: absent
       changed_when: false
-      when: cluster_services | default([]) | length > 0 and cluster_managed_by != 'terraform'
+      when: __configure_wanted.cluster.services | length > 0 and not __configure_is_terraform
       tags: [router, cluster]
 
     - name: Configure monitoring
@@ -137,7 +136,6 @@
         tasks_from: verify
         rolespec_validate: false
       vars:
-        __cluster_wanted: "{{ __configure_wanted.cluster }}"
         cluster_egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"
       when: not ansible_check_mode
       tags: [verify]
@@ -147,5 +145,5 @@
         name: evernat.aws.cluster
         tasks_from: release_patching
         rolespec_validate: false
-      when: cluster_managed_by != 'terraform'
+      when: not __configure_is_terraform
       tags: [router, cluster, monitoring]

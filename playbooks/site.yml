@@ -54,6 +54,13 @@
     ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
+    - name: Read the egress filter for the preview
+      evernat.aws.role_settings:
+        role: router
+        is_lenient: true  # the first play has validated it
+      register: __site_preview
+      when: ansible_check_mode
+
     - name: Set the client routes
       ansible.builtin.import_role:
         name: evernat.aws.provision
@@ -70,7 +77,7 @@
         # The nodes have their validated router_egress as JSON. The preview of a new cluster has no nodes.
         __provision_egress: >-
           {{ __provision_result.hosts | map(attribute='name') | map('extract', hostvars, ['__site_wanted', 'router', 'egress']) | select('defined') | list }}
-        __provision_filter: "{{ __provision_egress[0] | default('{}', true) | from_json if __provision_egress else router_egress | default({}, true) }}"
+        __provision_filter: "{{ __provision_egress[0] | default('{}', true) | from_json if __provision_egress else __site_preview.egress | default({}) }}"
         __provision_is_filtered: "{{ __provision_filter.mode | default('') == 'enforce' }}"
 
 # Every node has served the clients that change their egress IP. Now that their routes have moved, they get only the new one.
@@ -127,7 +134,7 @@
       failed_when: not __site_alarms.established | default(false)
       retries: 24
       delay: 10
-      when: monitoring_alarm_topic_arn | default('', true) | trim != ''
+      when: __site_wanted.monitoring.alarm_topic_arn | default('') != ''
       vars:
         __site_alarms: "{{ (__site_health.stdout | default('{}', true) | from_json).alarms | default({}, true) }}"
 

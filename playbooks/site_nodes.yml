@@ -50,7 +50,7 @@
         state: touch
         mode: "0644"
       changed_when: false
-      when: cluster_services | default([]) | length > 0
+      when: __cluster_wanted.services | length > 0
 
     # The nodes leave these Elastic IPs and route tables to the next play (agent/evernat/state/cutover.py).
     - name: Announce the cutover
@@ -87,7 +87,7 @@
         path: /run/evernat-rollout
         state: absent
       changed_when: false
-      when: cluster_services | default([]) | length > 0
+      when: __cluster_wanted.services | length > 0
 
     - name: Configure monitoring
       ansible.builtin.import_role:

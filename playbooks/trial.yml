@@ -39,10 +39,10 @@
     # Only Terraform sets evernat_owner, the cluster's unique ID.
     - name: Select the Terraform cluster
       ansible.builtin.set_fact:
-        trial_pair: "{{ hostvars[groups.evernat_preexisting[0]].cluster_name }}"
-        trial_region: "{{ hostvars[groups.evernat_preexisting[0]].cluster_region }}"
+        trial_pair: "{{ hostvars[groups.evernat_preexisting[0]].__load_settings.variables.cluster_name }}"
+        trial_region: "{{ hostvars[groups.evernat_preexisting[0]].__load_settings.variables.cluster_region }}"
         __trial_owner: "{{ hostvars[groups.evernat_preexisting[0]].evernat_owner }}"
-        __trial_terraform_services: "{{ hostvars[groups.evernat_preexisting[0]].cluster_services | default([]) }}"
+        __trial_terraform_services: "{{ hostvars[groups.evernat_preexisting[0]].__load_settings.variables.cluster_services | default([]) }}"
       when:
         - "'evernat_preexisting' in groups"
         - hostvars[groups.evernat_preexisting[0]].evernat_owner is defined

@@ -145,7 +145,7 @@
         name: evernat.aws.cluster
         tasks_from: switchover
         rolespec_validate: false
-      when: cluster_services | default([]) | length > 0
+      when: __cluster_wanted.services | length > 0  # from look_for_upgrades
 
 - name: Verify the cluster afterwards
   ansible.builtin.import_playbook: verify.yml

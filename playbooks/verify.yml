@@ -57,7 +57,7 @@
     - name: Show the cluster status
       ansible.builtin.debug:
         msg: "{{ hostvars[item | first].__cluster_status.summary }}"
-      loop: "{{ ansible_play_hosts | map('extract', hostvars, 'cluster_nodes') | map('map', attribute='name') | map('list') | unique }}"
+      loop: "{{ ansible_play_hosts | map('extract', hostvars, ['__cluster_status', 'nodes']) | select('defined') | unique }}"
       loop_control:
         label: "{{ item | join(' and ') }}"
       when: __verify_shows_status | default(true) and item | difference(ansible_play_hosts) | length == 0

@@ -38,6 +38,11 @@ options:
     type: bool
     default: false
     version_added: 0.6.0
+  is_lenient:
+    description: Only convert the variables of O(role), and never fail. An invalid value is returned as it is.
+    type: bool
+    default: false
+    version_added: 0.8.0
 extends_documentation_fragment: evernat.aws._attributes.host
 """
 

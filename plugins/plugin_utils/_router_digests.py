@@ -15,7 +15,9 @@ from collections.abc import Collection, Mapping
 from typing import Any
 
 # Settings that may differ between nodes without affecting clients.
-NODE_SETTINGS = ("sync_address", "sync_peer", "firewall", "fast_path", "table", "rule_priority", "mark")
+NODE_SETTINGS = (
+    "sync_address", "sync_peer", "firewall", "fast_path", "fast_path_is_default", "table", "rule_priority", "mark",
+)  # fmt: skip
 NODE_SERVICE_KEYS = ("address", "peer", "link")
 NODE_CONNTRACK_KEYS = ("nf_conntrack_max", "nf_conntrack_buckets")
 # These describe the service only with a floating ENI.

@@ -14,7 +14,7 @@ import pytest
 from tests.support.debian_pacemaker import RECORDED, as_old
 
 RULES = Path(__file__).parents[2] / "roles" / "cluster" / "templates" / "constraints.xml.j2"
-SETTINGS = {"cluster_migration_threshold": 3, "cluster_monitor_interval": 5, "cluster_stickiness": 1000}
+SETTINGS = {"migration_threshold": 3, "monitor_interval": 5, "stickiness": 1000}
 INTERFACE = {"resource": "eni", "suffix": "", "home": ""}
 WANTED = '<nvpair id="status-2-wanted" name="wanted" value="1"/>'
 GONE = ('uname="nat-a" in_ccm="1797547314" crmd="1797547314"', 'uname="nat-a" in_ccm="0" crmd="0"')
@@ -30,7 +30,7 @@ class Scheduler:
         self.file = file
         wanted = jinja2.Environment(trim_blocks=True, autoescape=False).from_string(RULES.read_text())
         plan = {"kept": [{**INTERFACE, "home": home}]}
-        rules = wanted.render(**SETTINGS, __cluster_start_steps=3, __cluster_plan=plan)
+        rules = wanted.render(__cluster_wanted=SETTINGS, __cluster_start_steps=3, __cluster_plan=plan)
         cib = re.sub(r"(?s)<constraints>.*</constraints>", lambda found: rules, RECORDED.read_text())
         cib = re.sub(r"<nvpair id=.eni-meta-migration-threshold.[^>]*>", "", cib)
         self.file.write_text(cib)

@@ -58,7 +58,7 @@ def read_by(role: str, entry: str) -> set[str]:
 
 def wanted(role: str, text: str) -> list[str]:
     """The options that a text reads as they are meant."""
-    return re.findall(rf"\b__{role}_wanted\.(\w+)", text)
+    return [name.removesuffix("_is_default") for name in re.findall(rf"\b__{role}_wanted\.(\w+)", text)]
 
 
 def expressions(path: Path) -> str:
@@ -75,11 +75,8 @@ def test_values_that_may_arrive_as_strings_are_converted(role: str) -> None:
     types = {
         name for name, option in options.items() if option["type"] in ("bool", "list", "dict") or "choices" in option
     }
-    handed_over = {"cluster_nodes"}
     files = [path for path in (ROLES / role).glob("[tv]*/**/*") if path.suffix in {".yml", ".j2"}]
-    raw = {
-        path.name: set(re.findall(rf"(?<![\w.]){role}_\w+", expressions(path))) & types - handed_over for path in files
-    }
+    raw = {path.name: set(re.findall(rf"(?<![\w.]){role}_\w+", expressions(path))) & types for path in files}
     assert {name: sorted(names) for name, names in raw.items() if names} == {}
     assert any(wanted(role, path.read_text()) for path in files)
 

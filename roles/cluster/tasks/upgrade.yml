@@ -46,7 +46,7 @@
 
 - name: Reboot the node
   ansible.builtin.reboot:
-    reboot_timeout: "{{ cluster_boot_timeout }}"
+    reboot_timeout: "{{ __cluster_wanted.boot_timeout }}"
   when: __cluster_wants_boot
 
 - name: Check the result of the reboot
@@ -70,13 +70,13 @@
   changed_when: false
   until: inventory_hostname in __cluster_members  # the nodes that the status lists as online
   failed_when: inventory_hostname not in __cluster_members
-  retries: "{{ cluster_timeout | int }}"
+  retries: "{{ __cluster_wanted.timeout }}"
   delay: 1
   check_mode: false
 
 # For example the fence devices, which may have been running on this node.
 - name: Wait until Pacemaker has started all resources
-  ansible.builtin.command: crm_resource --wait --timeout {{ cluster_timeout | int }}s
+  ansible.builtin.command: crm_resource --wait --timeout {{ __cluster_wanted.timeout }}s
   changed_when: false
 
 - name: Verify that this node can take over

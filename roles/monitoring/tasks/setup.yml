@@ -41,7 +41,7 @@
         state: "{{ 'file' if __monitoring_has_events else 'absent' }}"
       # Read by agent/evernat/state/alarms.py.
       - path: /etc/evernat/alarms.json
-        content: "{{ {'cluster': monitoring_alarm_cluster, 'region': monitoring_region} | to_json }}\n"
+        content: "{{ {'cluster': __monitoring_wanted.alarm_cluster, 'region': __monitoring_wanted.region} | to_json }}\n"
         state: "{{ 'file' if __monitoring_has_alarms else 'absent' }}"
       - path: "{{ __monitoring_cloudwatch_file }}"
         content: "{{ __monitoring_cloudwatch | to_json }}\n"

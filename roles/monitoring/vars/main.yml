@@ -15,14 +15,14 @@ __monitoring_cloudwatch_file: /etc/evernat/cloudwatch.json
 __monitoring_restart_sender: sh -c 'systemctl daemon-reload && systemctl try-restart evernat-events.service'
 # The contents of cloudwatch.json and events.json follow. `pair` is the cluster's name, and __monitoring_wanted holds the validated role variables.
 __monitoring_cloudwatch:
-  pair: "{{ monitoring_pair }}"
-  region: "{{ monitoring_region }}"
+  pair: "{{ __monitoring_wanted.pair }}"
+  region: "{{ __monitoring_wanted.region }}"
   namespace: "{{ __monitoring_wanted.cloudwatch_namespace }}"
   gateways: "{{ __monitoring_wanted.cloudwatch_gateways }}"  # values for the metric dimension NatGatewayId
 __monitoring_settings:
-  pair: "{{ monitoring_pair }}"
+  pair: "{{ __monitoring_wanted.pair }}"
   host: "{{ inventory_hostname }}"
-  region: "{{ monitoring_region }}"
+  region: "{{ __monitoring_wanted.region }}"
   webhook: "{{ monitoring_webhook | default('', true) | trim }}"
   token: "{{ monitoring_webhook_token | default('', true) | trim }}"
   topic: "{{ __monitoring_wanted.topic_arn }}"

@@ -63,7 +63,7 @@ __router_other_services:
   netfilter-persistent:
     ExecStart: /usr/sbin/netfilter-persistent start
     ExecStop: /usr/sbin/netfilter-persistent stop
-__router_eni_ips: "{{ router_eni_ip ~ ('' if router_eni_last_ip == router_eni_ip else '-' ~ router_eni_last_ip) }}"
+__router_eni_ips: "{{ __router_wanted.eni_ip ~ ('' if __router_wanted.eni_last_ip == __router_wanted.eni_ip else '-' ~ __router_wanted.eni_last_ip) }}"
 # The source ports of a NAT gateway. Network ACLs usually admit replies only to these.
 __router_nat_ports: 1024-65535
 __router_tunnel: evernat
@@ -88,7 +88,7 @@ __router_conntrackd_unit: /etc/systemd/system/conntrackd.service.d/evernat.conf
 # Name of the link with the primary address, for conntrackd.
 __router_sync_link: >-
   {{ ansible_facts | dict2items | selectattr('value.device', 'defined') | selectattr('value.ipv4.address', 'defined')
-     | selectattr('value.ipv4.address', 'equalto', router_sync_address) | map(attribute='value.device') | first | default('') }}
+     | selectattr('value.ipv4.address', 'equalto', __router_wanted.sync_address) | map(attribute='value.device') | first | default('') }}
 # conntrackd's limits scale with the kernel's: twice as many entries, because it keeps dead ones for a while, and buffer bytes for bursts of events.
 __router_sync_entries: "{{ __router_conntrack.nf_conntrack_max | int * 2 }}"
 # conntrackd commits 8,192 buckets per step. After a commit of a single step, it ignores all further commits and flushes.

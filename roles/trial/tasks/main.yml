@@ -7,6 +7,12 @@
     role: trial
   register: __trial_wanted  # the validated trial_* variables, without the prefix
 
+- name: Read the cluster's settings
+  evernat.aws.role_settings:
+    role: provision
+    is_lenient: true  # a Terraform cluster has none
+  register: __trial_provision
+
 # With 0, the kernel would never reset the instance.
 - name: Check the duration of a hang
   ansible.builtin.assert:

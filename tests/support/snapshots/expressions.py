@@ -36,6 +36,8 @@ from tests.support.snapshots.world import FACTS  # noqa: E402
 
 Raw = Mapping[str, Any]
 CONDITIONS = ("when", "until", "failed_when", "changed_when", "that")
+# For each role, the result that it registers without validation, and whose settings that holds.
+LENIENT = {"cluster": ("__cluster_move_settings", "cluster"), "trial": ("__trial_provision", "provision")}
 BRANCH = re.compile(r"\{\{.*(\bif\b|\bor\b|\bdefault\()", re.DOTALL)
 
 
@@ -54,7 +56,11 @@ def node_variables(role: str, is_multi_az: bool, overrides: Raw, peer_overrides:
     validated = module().validate_role(variables, role, (), is_inside=True)
     assert not validated.problems, validated.problems
     hostvars = {"nat-a": own, "nat-b": {**own, **peer}}
-    return {"hostvars": hostvars, f"__{role}_wanted": validated.settings, **variables, **own}
+    registered = {f"__{role}_wanted": validated.settings}
+    if role in LENIENT:
+        name, read_role = LENIENT[role]
+        registered[name] = module().lenient_settings(variables, read_role)
+    return {"hostvars": hostvars, **registered, **variables, **own}
 
 
 @functools.cache

@@ -44,14 +44,14 @@
         content: "{{ lookup('ansible.builtin.template', 'needrestart.conf.j2') }}"
       # `evernat status` reads this list of nodes to show you where to log in. With automatic replacement, each node publishes its own instance ID.
       - path: /etc/evernat/hosts.json
-        content: "{{ cluster_nodes | map('combine', {'instance_id': ''} if __cluster_wanted.hosts_replaced | bool else {}) | to_json }}"
+        content: "{{ __cluster_wanted.nodes | map('combine', {'instance_id': ''} if __cluster_wanted.hosts_replaced | bool else {}) | to_json }}"
       - path: /usr/share/bash-completion/completions/evernat
         content: "{{ lookup('ansible.builtin.file', role_path ~ '/files/share/evernat.bash-completion') | regex_replace('\\r') }}\n"
         if_exists: /usr/share/bash-completion/completions
       # For `evernat status`.
       - path: /etc/evernat/elastic_ip
-        content: "{{ cluster_egress_ip }}\n"
-        when: "{{ cluster_egress_ip != '' }}"
+        content: "{{ __cluster_wanted.egress_ip }}\n"
+        when: "{{ __cluster_wanted.egress_ip != '' }}"
       # Read by agent/evernat/state/managed.py. A missing file means that the playbook site manages the cluster.
       - path: /etc/evernat/managed_by
         content: "{{ __cluster_wanted.managed_by }}\n"

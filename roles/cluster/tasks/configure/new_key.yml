@@ -5,7 +5,7 @@
 # Corosync must restart to load the key. Pacemaker's maintenance mode leaves the resources in place meanwhile, so the kernel keeps forwarding.
 # From vars/main.yml: __cluster_command is the evernat CLI, and __cluster_members lists the online nodes, parsed from the latest __cluster_status.
 - name: Wait until Pacemaker is idle
-  ansible.builtin.command: crm_resource --wait --timeout {{ cluster_timeout | int }}s
+  ansible.builtin.command: crm_resource --wait --timeout {{ __cluster_wanted.timeout }}s
   changed_when: false
 
 - name: Change the key in maintenance mode
@@ -23,9 +23,9 @@
       ansible.builtin.command: "{{ __cluster_command }} status --json"
       register: __cluster_status
       changed_when: false
-      until: __cluster_members | sort == cluster_nodes | map(attribute='name') | sort
-      failed_when: __cluster_members | sort != cluster_nodes | map(attribute='name') | sort
-      retries: "{{ cluster_timeout | int }}"
+      until: __cluster_members | sort == __cluster_node_names | sort
+      failed_when: __cluster_members | sort != __cluster_node_names | sort
+      retries: "{{ __cluster_wanted.timeout }}"
       delay: 1
 
   always:
@@ -38,7 +38,7 @@
 
     - name: Check that all nodes are members
       ansible.builtin.assert:
-        that: __cluster_members | sort == cluster_nodes | map(attribute='name') | sort
+        that: __cluster_members | sort == __cluster_node_names | sort
         fail_msg: >-
           {{ inventory_hostname }}: the new key is installed, but the nodes have not rejoined. The cluster stays in maintenance mode, so there is
           no failover. Restart corosync and pacemaker on all nodes. When crm_mon shows them online,
@@ -53,5 +53,5 @@
 - name: Wait until a node is active
   evernat.aws.nat_cluster:
     status: "{{ __cluster_command }}"
-    timeout: "{{ cluster_timeout }}"
+    timeout: "{{ __cluster_wanted.timeout }}"
   when: __cluster_is_coordinator and __cluster_waits | bool

@@ -37,7 +37,7 @@
 - name: Add constraints for new nodes before they join
   evernat.aws.nat_cluster:
     patch: "{{ lookup('ansible.builtin.template', 'cib.sh.j2') }}"
-    timeout: "{{ cluster_timeout }}"
+    timeout: "{{ __cluster_wanted.timeout }}"
   when: __cluster_grows and __cluster_is_coordinator
 
 - name: Remove the old addresses from Corosync

@@ -35,6 +35,6 @@
   ansible.builtin.command: corosync-cfgtool -R
   register: __cluster_reloaded
   until: __cluster_reloaded is succeeded
-  retries: "{{ cluster_timeout | int }}"
+  retries: "{{ __cluster_wanted.timeout }}"
   delay: 1
   changed_when: true

@@ -18,5 +18,5 @@
     patch: "{{ lookup('ansible.builtin.template', 'cib.sh.j2') if __cluster_is_coordinator else omit }}"
     # The path of the evernat CLI, whose status is polled until a node is active. If the Corosync key is about to change, new_key.yml waits instead.
     status: "{{ __cluster_command if __cluster_waits | bool and __cluster_is_coordinator and not __cluster_changes_key_last else omit }}"
-    timeout: "{{ cluster_timeout }}"
+    timeout: "{{ __cluster_wanted.timeout }}"
   when: not (ansible_check_mode and __cluster_is_new)

@@ -33,7 +33,8 @@ def test_the_task_fails_with_a_mistake_and_warns_with_and_without_one() -> None:
         for mark in (69, 999)
     )
     warnings = ["cluster_size is not a variable of evernat.aws, and has no effect on the cluster."]
-    assert sound == {"changed": False, "variables": judged(SHARED, {}).settings, "warnings": warnings}
+    derived = {**judged(SHARED, {}).settings, "cluster_managed_by": "configure"}
+    assert sound == {"changed": False, "variables": derived, "warnings": warnings}
     assert sound["variables"]["router_sync_peer"]
     assert wrong == {"failed": True, "msg": "router_mark: 999 is not in 1 to 255.", "warnings": warnings}
 

@@ -238,11 +238,12 @@ def test_it_runs_with_what_a_host_has() -> None:
     assert others == {"ansible_collections.evernat.aws.plugins.module_utils._evernat_core"}
 
 
-HOSTS = [{"cluster_name": "nat", "cluster_egress_ip": "198.51.100.7", "ansible_host": f"203.0.113.{n}"} for n in (8, 9)]
+SETTINGS = {"name": "nat", "egress_ip": "198.51.100.7"}
+HOSTS = [{"ansible_host": f"203.0.113.{n}"} for n in (8, 9)]
 
 
 def test_a_healthy_cluster_takes_one_line() -> None:
-    assert summary({"holder": "nat-a"}, HOSTS) == (
+    assert summary({"holder": "nat-a"}, SETTINGS, HOSTS) == (
         "nat is healthy: nat-a is active for 198.51.100.7, and the other node could take over. To log in: ssh"
         " admin@203.0.113.8 or ssh admin@203.0.113.9"
     )
@@ -250,7 +251,7 @@ def test_a_healthy_cluster_takes_one_line() -> None:
 
 def test_the_summary_names_a_node_that_is_not_ready() -> None:
     nodes = [{"name": "nat-a", "ready": True}, {"name": "nat-b", "ready": False}]
-    assert summary({"holder": "nat-a", "hosts": nodes}, HOSTS).startswith(
+    assert summary({"holder": "nat-a", "hosts": nodes}, SETTINGS, HOSTS).startswith(
         "nat needs attention: nat-a is active for 198.51.100.7, but nat-b is NOT ready to take over"
     )
 
@@ -258,7 +259,7 @@ def test_the_summary_names_a_node_that_is_not_ready() -> None:
 def test_the_summary_has_each_azs_active_node_and_the_steps_for_another_account() -> None:
     served = [{"elastic_ip": f"198.51.100.{n}", "holder": f"nat-{n}"} for n in (1, 2)]
     part = {"ansible_port": 2222, "ansible_user": "ubuntu", "evernat_owners_part": "Ask its owner."}
-    told = summary({"services": served}, [{**HOSTS[0], **part}, *HOSTS])
+    told = summary({"services": served}, SETTINGS, [{**HOSTS[0], **part}, *HOSTS])
     assert "healthy: nat-1 is active for 198.51.100.1, nat-2 is active for 198.51.100.2, and another node" in told
     assert "To log in: ssh -p 2222 ubuntu@203.0.113.8 or " in told
     assert told.endswith(". Ask its owner.")
