@@ -29,6 +29,7 @@ from lab.benchmark import (
     takeover,
     zones,
 )
+from lab.benchmark.growth import command as growth
 from lab.benchmark.results import delays_of, save
 from lab.hosts.errors import HostError
 from lab.lab import OUT, Delays, LabError
@@ -58,6 +59,7 @@ BENCHMARKS: dict[str, Benchmark] = {
     "calls": calls,
     "connections": connections,
     "egress": egress,
+    "growth": growth,
     "moves": moves,
     "nat64": nat64,
     "nat64-failover": nat64_failover,
