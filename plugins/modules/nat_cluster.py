@@ -82,6 +82,9 @@ UNMANAGED_SECONDS = 30  # the longest time for which a change keeps Pacemaker fr
 # Exit codes of the script in the option `patch`.
 CIB_SAME_EXIT_CODE = 0
 CIB_DIFFERS_EXIT_CODE = 1
+# With eight nodes, that script can exceed the 128 KiB that Linux allows for an argument. Unlike `sh -s`, this reads it
+# whole first, so that no command in it can consume the rest.
+RUN_STDIN = ["sh", "-c", 'eval "$(cat)"']
 DC_ELECTED_MARKER = " dc-uuid="  # appears in the CIB once a Designated Controller (DC) is elected
 MEMBERSHIP_HINT = (
     "Check that Corosync runs on each node, that UDP port 5405 is open between them, and that they have the same key"
@@ -155,7 +158,7 @@ class Cluster:
 
     def compare(self, program: str) -> str:
         """Return the required patch. Retry, because Pacemaker may not respond during an election."""
-        result = self._wait(["sh", "-c", program], _is_comparison)
+        result = self._wait(RUN_STDIN, _is_comparison, data=program)
         if not _is_comparison(result):
             self._fail(f"The CIB could not be compared within {self._timeout} s", _output(result))
         return result.output if result.code == CIB_DIFFERS_EXIT_CODE else ""
@@ -227,11 +230,13 @@ class Cluster:
             served = f"The cluster did not provide NAT within {self._timeout} s"
             self._fail(f"{served}. `evernat status` reports", troubles or _output(result))
 
-    def _wait(self, command: list[str], is_done: Callable[[CommandResult], bool], seconds: int = 0) -> CommandResult:
+    def _wait(
+        self, command: list[str], is_done: Callable[[CommandResult], bool], seconds: int = 0, data: str | None = None
+    ) -> CommandResult:
         """Run the command at least once, until `is_done` or the timeout, and return its last result."""
         end = time.monotonic() + (seconds or self._timeout)
         while True:
-            result = CommandResult(*self._module.run_command(command))
+            result = CommandResult(*self._module.run_command(command, data=data))
             if is_done(result) or time.monotonic() >= end:
                 return result
             time.sleep(POLL_SECONDS)

@@ -4,29 +4,14 @@
 
 from __future__ import annotations
 
-import json
-import os
 import subprocess
-import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
 
-from lab import ROOT
-from tests.support.import_paths import amazon_aws
+from tests.support import local_playbook
 
-PLAYBOOK = """
-- hosts: nat-b
-  connection: local
-  gather_facts: false
-  tasks:
-    - evernat.aws.nat_pair_parts:
-      register: node
-    - ansible.builtin.add_host: "{{ node.variables | combine({'name': inventory_hostname}) }}"
-    - ansible.builtin.include_role: {name: evernat.aws.cluster, tasks_from: check_settings, public: true}
-    - ansible.builtin.template: {src: cib.sh.j2, dest: "{{ playbook_dir }}/cib.sh", mode: "0644"}
-"""
 EMPTY_CIB = """<cib crm_feature_set="3.15.0" validate-with="pacemaker-3.8" admin_epoch="0" epoch="0" num_updates="0">
 <configuration><crm_config/><nodes>
 <node id="1" uname="nat-a"/><node id="2" uname="nat-b"/><node id="3" uname="nat-c"/>
@@ -34,42 +19,11 @@ EMPTY_CIB = """<cib crm_feature_set="3.15.0" validate-with="pacemaker-3.8" admin
 LIFETIME = ("--lifetime", "PT1H")
 
 
-def node(number: int, name: str) -> dict:
-    return {
-        "name": name,
-        "address": f"10.0.{number}.11",
-        "interface_id": f"eni-0123456789abcdef{number}",
-        "mac_address": f"06:00:00:00:00:0{number}",
-        "private_ips": [f"10.0.{number}.100", f"10.0.{number}.101"],
-        "subnet_cidr": f"10.0.{number}.0/24",
-        "public_ip": f"203.0.113.{number}",
-        "allocation_id": f"eipalloc-0123456789abcdef{number}",
-        "route_table_ids": [f"rtb-0123456789abcdef{number}"],
-        "client_cidrs": [f"10.0.10{number}.0/24"],
-    }
-
-
 def render(folder: Path, names: list[str], *options: str) -> str:
     """Return the script that nat-b would run, with its temporary files in the folder."""
-    nodes = [node(number, name) for number, name in enumerate(names, 1)]
-    variables = {"cluster_name": "nat", "cluster_region": "eu-west-1", "cluster_nodes": nodes}
-    hosts = {name: {"ansible_python_interpreter": sys.executable} for name in names}
-    (folder / "hosts.json").write_text(json.dumps({"evernat_hosts": {"hosts": hosts, "vars": variables}}))
-    (folder / "play.yml").write_text(PLAYBOOK)
-    (folder / "templates").symlink_to(ROOT / "roles/cluster/templates")
-    (folder / "ansible_collections/evernat").mkdir(parents=True)
-    (folder / "ansible_collections/evernat/aws").symlink_to(ROOT)
-    (folder / "ansible_collections/amazon").symlink_to(amazon_aws().parent)
-    done = subprocess.run(
-        ["ansible-playbook", "-i", "hosts.json", *options, "play.yml"],
-        cwd=folder,
-        env={**os.environ, "ANSIBLE_COLLECTIONS_PATH": str(folder)},
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        timeout=300,
-    )
-    assert done.returncode == 0, done.stdout + done.stderr
+    write = {"ansible.builtin.template": {"src": "cib.sh.j2", "dest": f"{folder}/cib.sh"}}
+    tasks = [local_playbook.entry_point("cluster", "check_settings"), write]
+    local_playbook.run(folder, local_playbook.multi_az(names), tasks, *options)
     return (folder / "cib.sh").read_text().replace("/run/evernat-cib", f"{folder}/cib")
 
 

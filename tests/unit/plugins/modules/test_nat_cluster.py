@@ -107,7 +107,7 @@ def test_nodes_that_patch_at_the_same_time_all_succeed(comparisons: list[Any], s
 def test_a_joining_node_compares_only_after_the_election() -> None:
     module = Changing({"cibadmin --query": [BROKEN, (0, "<cib>", ""), DIFFERS["cibadmin --query"]]})
     assert module.run(nat_cluster, timeout=5, **PATCH)["changed"] is False
-    assert module.commands == [*["cibadmin --query"] * 3, "sh -c compare"]
+    assert module.commands == [*["cibadmin --query"] * 3, 'sh -c eval "$(cat)"']
 
 
 @pytest.mark.parametrize(("known", "fails"), [("1 nat-a member\n", False), ("1 nat-a member\n3 nat-c lost\n", True)])
