@@ -81,6 +81,13 @@ def test_a_node_stores_which_tool_built_it(playbook: str, line: str, notes: Note
     assert line in written(notes(playbook)[:-1], "nat-a")
 
 
+@pytest.mark.parametrize("playbook", ["site"])
+@pytest.mark.parametrize("number", [10, 90], ids=["Debian 12", "Debian 13"])
+def test_cloud_inits_hotplug_rule_is_removed(playbook: str, number: int, notes: Notes) -> None:
+    line = f"==> /etc/udev/rules.d/{number}-cloud-init-hook-hotplug.rules state=absent then=sh -c 'udevadm control"
+    assert line in written(notes(playbook)[:-1], "nat-a")
+
+
 @pytest.mark.parametrize("playbook", ["configure-one-node"])
 def test_egress_ips_without_clients_get_empty_sets_and_no_route_tables(playbook: str, notes: Notes) -> None:
     text = written(notes(playbook)[:-1], "nat-a")

@@ -53,7 +53,8 @@ UNMANAGED_ENI_FILES = {
         "datasource:\n  Ec2:\n    apply_full_imds_network_config: false\n"
     ),
 }
-HOTPLUG_RULE = Path("/etc/udev/rules.d/90-cloud-init-hook-hotplug.rules")  # user data can override cloud.cfg.d
+# User data can override cloud.cfg.d. Debian 12's cloud-init uses the first name, and later releases the second.
+HOTPLUG_RULES = [Path(f"/etc/udev/rules.d/{number}-cloud-init-hook-hotplug.rules") for number in (10, 90)]
 
 
 def mark_unsafe(value: Any) -> Any:
@@ -284,7 +285,8 @@ class Node:
 def _leave_unmanaged(mac: str) -> None:
     for file, text in UNMANAGED_ENI_FILES.items():
         write_atomically(file, text.format(mac=mac).encode(), 0o644)
-    HOTPLUG_RULE.unlink(missing_ok=True)
+    for rule in HOTPLUG_RULES:
+        rule.unlink(missing_ok=True)
     output_of("udevadm", "control", "--reload")
     output_of("networkctl", "reload")  # fails if the image does not use systemd-networkd
 

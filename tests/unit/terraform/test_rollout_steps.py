@@ -12,7 +12,7 @@ from rollout import packages, steps
 from rollout.commands import CommandError
 from rollout.decisions import Step
 from rollout.model import Report
-from rollout.node import HOTPLUG_RULE, UNMANAGED_ENI_FILES
+from rollout.node import HOTPLUG_RULES, UNMANAGED_ENI_FILES
 
 from evernat.state import change_marker
 from lab import ROOT
@@ -44,7 +44,7 @@ def test_the_playbooks_use_the_same_marker(file: str) -> None:
 def test_the_role_takes_over_the_files_that_leave_the_eni_unmanaged() -> None:
     role = ROOT / "roles/router"
     code = (role / "tasks/setup.yml").read_text() + (role / "vars/main.yml").read_text()
-    assert [path for path in (HOTPLUG_RULE, *UNMANAGED_ENI_FILES) if f" {path}\n" not in code] == []
+    assert [path for path in (*HOTPLUG_RULES, *UNMANAGED_ENI_FILES) if f" {path}\n" not in code] == []
     for text, name in zip(UNMANAGED_ENI_FILES.values(), ("05-evernat.network", "cloud.cfg"), strict=True):
         template = (role / f"templates/other_tools/{name}.j2").read_text()
         assert {*text.format(mac="{{ __router_macs | join(' ') }}").splitlines()} <= {*template.splitlines()}
