@@ -56,6 +56,11 @@ class Clients:
     # --- routes
 
     @cached_property
+    def vpc_routes(self) -> dict[RouteKey, Route]:
+        """The static routes of all tables, whatever their targets."""
+        return {route.key: route for route in dependents.all_routes(self.tables)}
+
+    @cached_property
     def routes(self) -> list[Route]:
         """The routes that lead to the cluster, those that a bypass has taken, and the broken ones of listed tables."""
         existing = dependents.all_routes(self.tables)

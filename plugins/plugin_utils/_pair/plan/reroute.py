@@ -159,8 +159,7 @@ class Rerouting:
 
     def current(self, route: Route) -> Route:
         """Return a route with the target that was last read."""
-        existing = (each for each in dependents.all_routes(self.clients.tables) if each.key == route.key)
-        return next(existing, route._replace(target=""))
+        return self.clients.vpc_routes.get(route.key, route._replace(target=""))
 
     def _wait_until_visible(self) -> Step:
         vpc = {"vpc-id": self.clients.vpc_id}
