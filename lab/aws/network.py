@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any
 
@@ -13,6 +14,7 @@ from moto.ec2.models.internet_gateways import InternetGatewayBackend
 from moto.ec2.models.security_groups import SecurityGroupBackend, SecurityGroupRule
 from moto.ec2.models.subnets import Subnet, SubnetBackend
 from moto.ec2.models.vpcs import VPCBackend
+from moto.ec2.responses.security_groups import SecurityGroups
 from moto.ec2.responses.vpcs import VPCs
 
 from lab.aws import interfaces, ipv6_blocks, zones
@@ -85,6 +87,22 @@ def delete_security_group(backend: Any, name: str | None = None, group_id: str |
     _delete_security_group(backend, name, group_id)
     if group is not None:
         backend.tags.pop(group.id, None)
+
+
+def _all_or_nothing(authorize: Callable[[Any], Any]) -> Callable[[Any], Any]:
+    """Wrap a call that adds rules. moto adds them one by one, and keeps those before a duplicate or the quota."""
+
+    def respond(response: Any) -> Any:
+        before = [(each, [*each.ingress_rules], [*each.egress_rules]) for each in all_groups(response.ec2_backend)]
+        try:
+            return authorize(response)
+        except Exception:
+            for group, ingress, egress in before:
+                group.ingress_rules[:] = ingress
+                group.egress_rules[:] = egress
+            raise
+
+    return respond
 
 
 def _is_used(backend: Any, group: Any) -> bool:
@@ -164,6 +182,8 @@ def apply() -> None:
     replace(Subnet, "request_ip", lambda self, ip, instance: interfaces.check_address(self, ip))
     replace(Subnet, "del_subnet_ip", lambda self, ip: None)
     replace(SecurityGroupRule, "description", property(rule_description))
+    for name in ("authorize_security_group_ingress", "authorize_security_group_egress"):
+        replace(SecurityGroups, name, _all_or_nothing(getattr(SecurityGroups, name)))
     # What is in use can't be deleted.
     _delete_subnet = replace(SubnetBackend, "delete_subnet", delete_subnet)
     _delete_security_group = replace(SecurityGroupBackend, "delete_security_group", delete_security_group)

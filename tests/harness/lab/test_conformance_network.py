@@ -260,6 +260,17 @@ def test_a_subnet_gives_no_public_addresses_by_itself(aws: Account) -> None:
     assert (shown["MapPublicIpOnLaunch"], shown["DefaultForAz"]) == (False, False)
 
 
+@pytest.mark.parametrize(("direction", "key"), [("ingress", "IpPermissions"), ("egress", "IpPermissionsEgress")])
+def test_a_call_beyond_the_rule_quota_adds_no_rule(aws: Account, direction: str, key: str) -> None:
+    """AuthorizeSecurityGroupIngress and Egress either succeed or change nothing. Unconfirmed: no source says so."""
+    group = aws.ec2.create_security_group(GroupName="full", Description="full", VpcId=aws.vpc)["GroupId"]
+    before = aws.ec2.describe_security_groups(GroupIds=[group])["SecurityGroups"][0][key]
+    rules = [{"IpProtocol": "-1", "IpRanges": [{"CidrIp": f"10.1.{number}.0/24"}]} for number in range(61)]
+    with refused("RulesPerSecurityGroupLimitExceeded"):
+        getattr(aws.ec2, f"authorize_security_group_{direction}")(GroupId=group, IpPermissions=rules)
+    assert aws.ec2.describe_security_groups(GroupIds=[group])["SecurityGroups"][0][key] == before
+
+
 def test_dry_runs_of_route_calls(aws: Account) -> None:
     """CreateRoute and ReplaceRoute with DryRun do nothing, and tell what is in their way. Sources: as below."""
     eni, table_id = aws.new_interface(), table(aws)
