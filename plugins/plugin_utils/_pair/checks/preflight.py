@@ -74,8 +74,8 @@ def problems(account: Account) -> tuple[list[str], list[str]]:
     errors += security_groups.problems(account.pair.wanted, admins, clients, account.served)
     errors += [*elastic_ips.problems(account), *instances.problems(account), *placement_group.problems(account)]
     warnings += [*elastic_ips.warnings(account), *instances.warnings(account)]
+    errors += key_pair.problems(account)
     if account.missing:
-        errors += key_pair.problems(account)
         warnings += _check_dns(account)
     return errors, warnings
 
@@ -269,7 +269,8 @@ def _check_free_addresses(account: Account) -> Iterator[str]:
     if not pair.private_ips:
         return
     cidr = subnets[pair.subnet_id]["CidrBlock"]
-    yield from (f"provision_eni_ip: {each}" for each in (address_problem(ip, cidr) for ip in pair.private_ips) if each)
+    if problem := next(filter(None, (address_problem(ip, cidr) for ip in pair.private_ips)), ""):
+        yield f"provision_eni_ip: {problem}"
     takers = [
         each["NetworkInterfaceId"]
         for each in pair.found["takers"]

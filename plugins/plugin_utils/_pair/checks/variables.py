@@ -18,10 +18,11 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG
 from ansible_collections.evernat.aws.plugins.plugin_utils import _ids
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import open_ports
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import aws_limits, open_ports
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_absent
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
+from ansible_collections.evernat.aws.plugins.plugin_utils._typos import additional_problems
 
 Settings = Mapping[str, Any]
 MAX_HOSTS = 8
@@ -77,6 +78,8 @@ def _normalize_value(key: str, value: Any) -> Any:
         return [normalize(host) for host in value]
     if key == "region":
         return re.sub(r"[\s_]+", "-", value.strip()).lower()
+    if key == "public_key":
+        return re.sub(r"[ \t]+", " ", value)
     if key == "instance_type":
         return value.lower()
     if key == "other_instance_types":
@@ -94,6 +97,7 @@ def problems(wanted: Settings, asks_controller: bool = False) -> list[str]:
     asks_controller: the caller detects the control node's public IP, so provision_admin_cidrs may be empty.
     """
     found = [*identity_problems(wanted), *value_problems(wanted), *open_ports.problems(wanted)]
+    found += additional_problems(found, aws_limits.problems(wanted))
     if not (wanted["network"] or any(host.get("route_table_ids") for host in wanted["hosts"])):
         found += _check_required(wanted)
     if not wanted["admin_cidrs"] and not asks_controller:
@@ -130,13 +134,14 @@ def without_invalid(wanted: Settings, invalid: Collection[str]) -> dict[str, Any
     """Return the variables with the `invalid` ones reset, so that the rest can still be checked against AWS."""
     names = {each.partition(".")[0].partition("_")[2] for each in invalid}
     hosts = [host for host in wanted["hosts"] if not is_absent(host)]
+    count = wanted["eni_ip_count"]
     return {
         **{key: type(value)() if key in names else value for key, value in wanted.items()},
         "name": usable_name(wanted["name"]),
         "region": wanted["region"],
         "network": _checkable_network(wanted) if "network" in names else wanted["network"],
         "hosts": wanted["hosts"] if hosts else [{"name": "a"}, {"name": "b"}],
-        "eni_ip_count": max(1, wanted["eni_ip_count"]),
+        "eni_ip_count": count if 1 <= count <= aws_limits.MAX_ENI_IP_COUNT else 1,
     }
 
 

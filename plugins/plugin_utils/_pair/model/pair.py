@@ -761,6 +761,7 @@ def discovery_filters(wanted: JsonObject) -> dict[str, Any]:
         "Images": [{"image-id": wanted["image_id"]} if wanted["image_id"] else image],
         "KeyPairs": [{"key-name": escape_filter(wanted["key_name"] or wanted["name"])}] if wanted["use_key"] else [],
         "private_ips": consecutive_addresses(wanted.get("eni_ip") or "", wanted["eni_ip_count"]),
+        "volumes": bool(wanted["tags"]),
     }
 
 

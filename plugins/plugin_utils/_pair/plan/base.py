@@ -30,6 +30,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import
     placement_group,
     scaling_groups,
     security_groups,
+    user_tags,
     vpc,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
@@ -53,10 +54,7 @@ class PairPlan(ABC):
         self.account = account
         self.pair = account.pair
         self.wanted = account.pair.wanted  # the provision role's variables
-        self.tags = {
-            **{str(key): str(value) for key, value in self.wanted["tags"].items()},
-            pair_info.PAIR_TAG: self.pair.name,
-        }
+        self.tags = {**user_tags.of_user(self.wanted), pair_info.PAIR_TAG: self.pair.name}
         self.placement = vpc.Placement(self.pair.vpc_id, self.pair.subnet_id, self.pair.route_table_ids)
         self.elastic_ips = dict(self.pair.elastic_ips)
         self.obtained: list[str] = []  # Elastic IPs allocated in this run, which AWS charges for

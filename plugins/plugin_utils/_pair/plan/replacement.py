@@ -36,7 +36,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_absent, replaces_hosts
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import images, placement_group
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import images, placement_group, user_tags
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import (
     disable_replacement,
     enable_replacement,
@@ -139,7 +139,7 @@ def _eligible(hosts: Sequence[Host], required: Requirements, check_mode: bool) -
 
 def _plans(pair: Mapping[str, Any], hosts: Sequence[Host], ec2: Ec2) -> dict[str, Callable[[], Plan]]:
     """Return a plan factory for each host."""
-    tags = {str(key): str(value) for key, value in pair["tags"].items()}
+    tags = user_tags.of_user(pair)
     spread = placement_group.members(pair, placement_groups(ec2, pair["name"]))
     wanted = ReplacementSettings(
         pair["name"], pair["instance_type"], pair["other_instance_types"], tags, spot.hosts(pair), spread

@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, concurrently
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import missing_tags, tag_list
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of, tag_list
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Slot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.cutover import Target
@@ -33,16 +33,14 @@ class SharedEniPlan(PairPlan):
         address = next(iter(ips), "an address that EC2 chooses")
         label = f"{'change' if eni else 'create'} the floating ENI with {address}"
         if eni:
-            yield from self._change(label, eni, description, security_group_id, tags)
+            yield from self._change(label, eni, description, security_group_id)
         else:
             created = yield enis.create(label, self.placement.subnet_id, description, security_group_id, tags, ips)
             eni = created.get("NetworkInterface", {})
         self.interfaces = {name: eni.get("NetworkInterfaceId", "")}
         self.private_ips = ips or [eni.get("PrivateIpAddress", "")]
 
-    def _change(
-        self, label: str, eni: JsonObject, description: str, security_group_id: str, tags: dict[str, str]
-    ) -> Plan:
+    def _change(self, label: str, eni: JsonObject, description: str, security_group_id: str) -> Plan:
         """Update the existing ENI where it differs. `label` describes the steps in the output."""
         target = {"NetworkInterfaceId": eni["NetworkInterfaceId"]}
         ips = [each["PrivateIpAddress"] for each in eni["PrivateIpAddresses"]]
@@ -58,8 +56,8 @@ class SharedEniPlan(PairPlan):
             yield Step(label, "ec2", "unassign_private_ip_addresses", {**target, "PrivateIpAddresses": surplus})
         if missing:
             yield Step(label, "ec2", "assign_private_ip_addresses", {**target, "PrivateIpAddresses": missing})
-        if missing_tags(eni, tags):
-            tagging = {"Resources": [eni["NetworkInterfaceId"]], "Tags": tag_list(missing_tags(eni, tags))}
+        if name_of(eni) != self.pair.name:
+            tagging = {"Resources": [eni["NetworkInterfaceId"]], "Tags": tag_list({"Name": self.pair.name})}
             yield Step(label, "ec2", "create_tags", tagging)
 
     def _connect(self) -> Plan:

@@ -15,9 +15,16 @@ from typing import Any
 
 from ansible.module_utils.common.yaml import yaml_load
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step
-from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import ALARMS_TAG, PAIR_TAG, tag_list, tags_of
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import (
+    ALARMS_TAG,
+    PAIR_TAG,
+    missing_tags,
+    tag_list,
+    tags_of,
+)
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import user_tags
 
 DEFINITIONS = yaml_load((Path(__file__).resolve().parents[4] / "roles/monitoring/files/alarms.yml").read_text())
 NAMESPACE = DEFINITIONS["namespace"]
@@ -32,6 +39,16 @@ def find(cluster: str) -> Plan:
     """Return the cluster's alarms. One page holds those of the largest cluster."""
     response = yield Step("", "cloudwatch", "describe_alarms", {"AlarmNamePrefix": _prefix(cluster), "MaxRecords": 100})
     return response.get("MetricAlarms", [])
+
+
+def find_with_tags(pair: Pair) -> Plan:
+    """Return the cluster's alarms, with their tags if there are provision_tags to compare them with."""
+    found = []
+    for each in (yield from find(pair.name)):
+        reading = Step("", "cloudwatch", "list_tags_for_resource", {"ResourceARN": each["AlarmArn"]})
+        response = (yield reading) if pair.wanted["tags"] else {}
+        found.append({**each, "Tags": response.get("Tags", [])})
+    return found
 
 
 def find_if_used(pair: Pair) -> Plan:
@@ -51,19 +68,24 @@ def wanted(pair: Pair) -> dict[str, dict[str, Any]]:
 
 
 def create(pair: Pair, existing: Sequence[JsonObject]) -> Plan:
-    """Create the missing alarms, and correct the others."""
+    """Create the missing alarms, and correct the others. `existing` is the result of find_with_tags()."""
     untagged = [each["NetworkInterfaceId"] for each in pair.remaining_interfaces if not is_tagged([each])]
     if untagged or not pair.interfaces:  # in check mode, the ENIs may not exist
         tagging = {"Resources": untagged, "Tags": tag_list({ALARMS_TAG: "true"})}
         yield Step("tag the cluster's ENIs for the alarms", "ec2", "create_tags", tagging)
-    tags = tag_list({**{str(key): str(value) for key, value in pair.wanted["tags"].items()}, PAIR_TAG: pair.name})
+    tags = {**user_tags.of_user(pair.wanted), PAIR_TAG: pair.name}
     found = {each["AlarmName"]: each for each in existing}
     for name, parameters in wanted(pair).items():  # one at a time, because CloudWatch accepts three calls a second
         if name not in found:
-            request = {"AlarmName": name, **parameters, "Tags": tags}
+            request = {"AlarmName": name, **parameters, "Tags": tag_list(tags)}
             yield Step(f"create the alarm {name}", "cloudwatch", "put_metric_alarm", request)
-        elif not _contains(found[name], parameters):
-            yield Step(f"update the alarm {name}", "cloudwatch", "put_metric_alarm", {"AlarmName": name, **parameters})
+            continue
+        text = f"update the alarm {name}"
+        if not _contains(found[name], parameters):
+            yield Step(text, "cloudwatch", "put_metric_alarm", {"AlarmName": name, **parameters})
+        if pair.wanted["tags"] and (missing := missing_tags(found[name], tags)):
+            arn = found[name]["AlarmArn"]
+            yield Step(text, "cloudwatch", "tag_resource", {"ResourceARN": arn, "Tags": tag_list(missing)})
 
 
 def prune(pair: Pair, existing: Sequence[JsonObject]) -> Plan:

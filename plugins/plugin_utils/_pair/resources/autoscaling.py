@@ -35,6 +35,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import
     images,
     launch_templates,
     scaling_groups,
+    user_tags,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.launch_templates import ReplacementSettings
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope, call, ec2
@@ -65,6 +66,7 @@ def enable_replacement(wanted: ReplacementSettings, host: Host) -> Plan:
         if each["Status"] == "available" and each["NetworkInterfaceId"] != interface.get("NetworkInterfaceId"):
             text = f"delete {each['NetworkInterfaceId']}, which an earlier {host.name} had"
             yield Step(text, "ec2", "delete_network_interface", {"NetworkInterfaceId": each["NetworkInterfaceId"]})
+    yield from user_tags.update_replacement(host, image, wanted.tags)
     return warnings
 
 

@@ -41,6 +41,7 @@ SESSION_MANAGER_ACTIONS = (
     "ssmmessages:OpenDataChannel",
 )
 SHARED_ENI_NAME, PER_ZONE_NAME = "move-the-interface", "move-the-services"  # names of the inline policy
+CLAIM_TAGS = ("evernat:asked", "evernat:serves")  # the nodes set these on the egress IPs
 EXCLUDE_TERRAFORM = {"Null": {f"aws:ResourceTag/{OWNER_TAG}": "true"}}
 
 
@@ -89,7 +90,7 @@ def shared_eni_policy(wanted: Settings, resources: Resources) -> PolicyDocument:
 def per_zone_policy(wanted: Settings, resources: Resources) -> PolicyDocument:
     moves = ["ec2:AssociateAddress", "ec2:DisassociateAddress"]
     arns = [*resources.elastic_ips, *resources.interfaces]
-    keys = {"ForAllValues:StringEquals": {"aws:TagKeys": ["evernat:asked", "evernat:serves"]}, **EXCLUDE_TERRAFORM}
+    keys = {"ForAllValues:StringEquals": {"aws:TagKeys": [*CLAIM_TAGS]}, **EXCLUDE_TERRAFORM}
     statements = [
         {**_allow("FailOver", moves, arns), "Condition": EXCLUDE_TERRAFORM},
         _allow("MoveRoutes", ["ec2:CreateRoute", "ec2:ReplaceRoute"], [*resources.route_tables]),

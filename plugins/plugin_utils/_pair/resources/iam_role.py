@@ -16,6 +16,7 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import ANY_ERROR, Plan, Step
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import missing_tags, tag_list, tags_of
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.cutover import Cutover
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy, managed_policies
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
@@ -70,10 +71,13 @@ def ensure_role(account: Account, tags: Mapping[str, str]) -> Plan:
 
 
 def ensure_profile(account: Account, tags: Mapping[str, str]) -> Plan:
-    """Create the instance profile if needed, and make the cluster's role its only role."""
+    """Create the instance profile or update its tags, and make the cluster's role its only role."""
     name, found = account.pair.iam_name, account.pair.found["role"]["profile"]
     roles = [each["RoleName"] for each in found.get("Roles", [])]
     text, own = f"create the instance profile {name}", {"InstanceProfileName": name}
+    if found and (missing := missing_tags(found, _iam_tags(tags, tags_of(found)))):
+        tagging = {**own, "Tags": tag_list(missing)}
+        yield Step(f"update the tags of the instance profile {name}", "iam", "tag_instance_profile", tagging)
     if name in roles:
         return
     if not found:
@@ -111,27 +115,56 @@ def revoke_resources(text: str, role: str, policy: str, ids: Sequence[str]) -> P
 
 
 def _policy_size(account: Account) -> int:
-    """Return the length of the instances' inline policy, which can be computed before its resources exist."""
+    """Return the length of the instances' inline policy at its longest, before its resources need to exist."""
     pair = account.pair
     if isinstance(pair, PerZonePair):
         build, enis, addresses = iam_policy.per_zone_policy, len(pair.host_names), len(pair.homes)
     else:
         build, enis, addresses = iam_policy.shared_eni_policy, 1, 1
+    cutover = Cutover(pair)
+    addresses += sum(len(cutover.outgoing(name)) for name in [*cutover.listed][:addresses])
     resources = iam_policy.Resources(
         [f"eni-{SAMPLE_ID}"] * enis, [f"eipalloc-{SAMPLE_ID}"] * addresses, pair.route_table_ids, pair.groups
     )
     prefix = f"arn:{account.partition}:ec2:{account.region}:{pair.found['account']['Account']}:"
-    return len(json.dumps(build(pair.wanted, resources.as_arns(prefix)), separators=(",", ":")))
+    return _size(build(pair.wanted, resources.as_arns(prefix)))
+
+
+def _size(document: iam_policy.PolicyDocument) -> int:
+    return len("".join(json.dumps(document, ensure_ascii=False).split()))
+
+
+def _size_problems(account: Account) -> Iterator[str]:
+    pair, size = account.pair, _policy_size(account)
+    own = (iam_policy.SHARED_ENI_NAME, iam_policy.PER_ZONE_NAME)
+    others = {name: each for name, each in pair.found["role"].get("policies", {}).items() if name not in own}
+    room = MAX_POLICY_CHARACTERS - sum(map(_size, others.values()))
+    if size > room:
+        variable = next((key for key in ("route_table_ids", "route_table_tags") if pair.wanted[key]), "hosts")
+        beside = f", of which the role's inline policies {', '.join(others)} leave {room}" if others else ""
+        yield (
+            f"With {len(pair.route_table_ids)} route tables (provision_{variable}), the instances' IAM policy would"
+            f" have {size} characters, and IAM allows {MAX_POLICY_CHARACTERS}{beside}. Let subnets share route tables,"
+            " or divide the tables among several clusters."
+        )
+
+
+def _foreign_policy_problems(account: Account) -> Iterator[str]:
+    """Yield an error for each policy of another account or partition, which a role cannot have."""
+    wanted, number = account.pair.wanted, account.pair.found["account"]["Account"]
+    usable = tuple(f"arn:{account.partition}:iam::{owner}:" for owner in (number, "aws"))
+    named = {"managed_policies": wanted["managed_policies"], "permissions_boundary": [wanted["permissions_boundary"]]}
+    for variable, arns in named.items():
+        if foreign := [each for each in arns if each and not each.startswith(usable)]:
+            yield (
+                f"provision_{variable}: IAM cannot give {', '.join(foreign)} to a role of this account. Use a policy"
+                f" whose ARN begins with {' or '.join(usable)}."
+            )
 
 
 def problems(account: Account) -> Iterator[str]:
-    size = _policy_size(account)
-    if size > MAX_POLICY_CHARACTERS:
-        yield (
-            f"With {len(account.pair.route_table_ids)} route tables, the instances' IAM policy would have {size}"
-            f" characters, and IAM allows {MAX_POLICY_CHARACTERS}. Let subnets share route tables, or divide the tables"
-            " among several clusters."
-        )
+    yield from _size_problems(account)
+    yield from _foreign_policy_problems(account)
     path = account.pair.found["role"]["role"].get("Path", "")
     if path and account.role_path not in ("", path):
         yield (

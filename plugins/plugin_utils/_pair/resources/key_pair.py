@@ -9,6 +9,7 @@ generator that yields Steps and receives their responses. PRIVATE to the collect
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator, Mapping
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step
@@ -21,12 +22,17 @@ TAGGED = {"KeyPairs": "describe_key_pairs"}
 
 
 def create(account: Account, tags: Mapping[str, str]) -> Plan:
-    """Import the public key if instances are about to be launched and the key pair does not exist.
+    """Import the public key if the key pair does not exist.
+
+    The control node's own key is imported only for a launch. provision_public_key is imported at once, so that the next
+    launch gets it whoever runs the playbook then.
 
     account: the instances to launch (`missing`), the cluster's role variables (`pair.wanted`) and its existing AWS
         resources (`pair.found`).
     """
-    if account.pair.wanted["use_key"] and account.missing and account.public_key and not account.pair.found["keys"]:
+    wanted = account.pair.wanted
+    is_needed = wanted["use_key"] and (account.missing or wanted["public_key"])
+    if is_needed and account.public_key and not account.pair.found["keys"]:
         key = {"KeyName": account.key_name, "PublicKeyMaterial": account.public_key.encode()}
         tagging = {"TagSpecifications": tag_specifications(tags, "key-pair")}
         tolerated = ["InvalidKeyPair.Duplicate"]  # from a retry whose first response was lost
@@ -34,22 +40,38 @@ def create(account: Account, tags: Mapping[str, str]) -> Plan:
 
 
 def problems(account: Account) -> Iterator[str]:
-    """Yield an error if the key pair's name is taken, or if there is no key to use."""
+    """Yield an error if the key pair's name is taken, if it has another key, or if a launch has no key to use."""
     pair, keys = account.pair, account.pair.found["keys"]
     if not pair.wanted["use_key"]:
         return
-    if pair.wanted["public_key"] and any(pair_of(each) != pair.name for each in keys):
+    given = pair.wanted["public_key"]
+    is_foreign = any(pair_of(each) != pair.name for each in keys)
+    differs = any(_differ(given, each.get("PublicKey", "")) for each in keys)
+    if given and is_foreign and (account.missing or differs):
         yield (
             f"The key pair {account.key_name} (provision_key_name) exists and does not belong to this cluster: leave"
             " provision_public_key empty to use it, or choose another name."
         )
-    if not keys and not account.public_key:
+    elif differs:
+        yield (
+            f"provision_public_key is not the key of the key pair {account.key_name}, and site does not change the keys"
+            ' of existing instances. To change the key, follow "Add, rotate or revoke an SSH key" in'
+            " docs/operations.md: put the new key on the instances, and delete the key pair with `aws ec2"
+            f" delete-key-pair --region {account.region} --key-name {shlex.quote(account.key_name)}`. To keep the key,"
+            " remove provision_public_key."
+        )
+    if account.missing and not keys and not account.public_key:
         searched = " or ".join(account.controller.key_files)
         detail = "" if pair.wanted["key_name"] else f", and the control node has no key that EC2 accepts in {searched}"
         yield (
             f"There is no key pair {account.key_name} (provision_key_name) in {account.region}{detail}. Name one that"
             " exists, or set provision_public_key to create it."
         )
+
+
+def _differ(one: str, other: str) -> bool:
+    """Return whether two known OpenSSH keys differ. EC2 replaces the comment with the key pair's name."""
+    return bool(one and other) and one.split()[:2] != other.split()[:2]
 
 
 def remove(found: TeardownScope, before: TeardownScope) -> Iterator[Step]:

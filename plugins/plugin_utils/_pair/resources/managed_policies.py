@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import tags_of
 
 POLICY_HASHES_TAG = "evernat:policies"
+MAX_POLICIES = 28  # whose hashes fit in the tag
 
 
 class PolicyPlan(NamedTuple):

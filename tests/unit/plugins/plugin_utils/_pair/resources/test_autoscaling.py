@@ -30,6 +30,7 @@ INSTANCE = {
     "IamInstanceProfile": {"Arn": "arn:aws:iam::123456789012:instance-profile/nat-eu-west-1"},
     "MetadataOptions": {"State": "applied", "HttpTokens": "required", "HttpEndpoint": "enabled"},
 }
+TAGS = [{"Key": key, "Value": value} for key, value in WANTED.tags.items()]
 NEW = Host("nat-a", "0a1b", INSTANCE)
 FIRST_RUN = [
     "make an image of nat-a",
@@ -47,7 +48,7 @@ def image(number: int, revision: str, state: str = "available") -> dict[str, Any
         "State": state,
         "CreationDate": f"2026-12-0{number}",
         "BlockDeviceMappings": [{"Ebs": {"SnapshotId": f"snap-{number}"}}],
-        "Tags": [{"Key": "evernat:revision", "Value": revision}],
+        "Tags": [{"Key": "evernat:revision", "Value": revision}, *TAGS],
     }
 
 
@@ -76,8 +77,8 @@ def made() -> Host:
         "0a1b",
         instance,
         images=[image(1, "0a1b")],
-        snapshots=[{"SnapshotId": "snap-1"}],
-        template={"LaunchTemplateName": "nat-a"},
+        snapshots=[{"SnapshotId": "snap-1", "Tags": TAGS}],
+        template={"LaunchTemplateName": "nat-a", "LaunchTemplateId": "lt-a", "Tags": TAGS},
         template_data=steps["create_launch_template"]["LaunchTemplateData"],
         template_version="1",
         launch_data=steps["create_launch_template"]["LaunchTemplateData"],
