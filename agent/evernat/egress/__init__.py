@@ -5,7 +5,7 @@
 The firewall rules (roles/router/templates/egress.rules.j2) decide everything else, and carry accepted connections.
 
     netfilter -> packet -> inspector -> reassembly -> tls, http
-                                     -> policy
+                                     -> policy -> name_index
                                      -> verifier -> lookups -> resolver -> dns
                                                  -> workers -> proof
                            decision  -> journal, seen -> allow_list

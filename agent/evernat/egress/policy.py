@@ -10,13 +10,12 @@ from ipaddress import IPv4Address, IPv4Network, ip_address, ip_network
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from _evernat_core import transit
-from _evernat_core.egress import Service, fixed_suffix
+from _evernat_core.egress import Service
 from evernat.egress.decision import PROTOCOL_NAMES
+from evernat.egress.name_index import NameIndex
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
-
-    Entries = tuple[tuple[str, Service], ...]
 
 CACHED_CLIENTS, CACHED_PORTS = 4096, 1024
 _PROTOCOL_NUMBERS = {"": 0, **{name: number for number, name in PROTOCOL_NAMES.items()}}
@@ -39,18 +38,6 @@ def parse_network(entry: str) -> tuple[IPv4Network, int, range]:
     return IPv4Network(cidr), _PROTOCOL_NUMBERS[word], range(int(low), int(high or low) + 1)
 
 
-def _matches(pattern: str, name: str) -> bool:
-    """Return whether a name matches. A leading `*.` stands for one or more labels, and any other `*` stays in one."""
-    wanted, labels = pattern.split("."), name.split(".")
-    if len(labels) < len(wanted) or (len(labels) > len(wanted) and wanted[0] != "*"):
-        return False
-    for each, label in zip(reversed(wanted), reversed(labels)):
-        start, star, end = each.partition("*")
-        if not (label.startswith(start) and label[len(start) :].endswith(end) if star else label == each):
-            return False
-    return True
-
-
 class AllowList:
     """The entries for one group, or for all clients. `names` and `networks` have them as text.
 
@@ -66,27 +53,29 @@ class AllowList:
         self.names: list[str] = document["names"]
         self.networks: list[str] = document.get("networks", [])
         self.resolved: list[tuple[str, Service]] = []  # the names that are allowed by address
-        # The others, by name or by `*.` and fixed suffix. A pattern that equals its key is stored as "", so that most
-        # keys share one value, which halves the memory.
-        self._index: dict[str, Entries] = {}
-        shared: dict[Entries, Entries] = {}
+        self._exact: dict[str, Service] = {}  # the first entry of each exact name, which needs less memory here
+        others = []
         for pattern, service in map(parse_name, self.names):
             if service.protocol:
                 self.resolved.append((pattern, service))
+            elif "*" in pattern or pattern in self._exact:
+                others.append((pattern, service))
             else:
-                key = f"*.{fixed_suffix(pattern)}" if "*" in pattern else pattern
-                entries = (*self._index.get(key, ()), ("" if pattern == key else pattern, service))
-                self._index[key] = shared.setdefault(entries, entries) if len(entries) == 1 else entries
+                self._exact[pattern] = service
+        self._others = NameIndex(others)
 
     def matching(self, name: str, port: int) -> Iterator[tuple[str, Service]]:
-        """Yield the entries for a name that a client sends. The cost is independent of the list's size."""
-        key = rest = name
-        while rest:
-            for pattern, service in self._index.get(key, ()):
-                if service.has(port) and (not pattern or _matches(pattern, name)):
-                    yield pattern or key, service
-            rest = rest.partition(".")[2]
-            key = f"*.{rest}"
+        """Yield the entries for a name that a client sends, the most specific first."""
+        if (service := self._exact.get(name)) and service.has(port):
+            yield name, service
+        yield from self._others.matching(name, port)
+
+    def deciding(self, name: str, port: int) -> Iterator[Service]:
+        """Yield at most two services of `matching`, which include the first with verify=none, or else the last."""
+        if (service := self._exact.get(name)) and service.has(port):
+            yield service
+        if service := self._others.deciding(name, port):
+            yield service
 
     def network_entry(self, address: IPv4Address, protocol: int, port: int) -> str:
         """Return a network entry that allows the destination, or ""."""
@@ -115,7 +104,7 @@ class ClientPolicy(NamedTuple):
         """Return the service of an entry that matches. One with verify=none takes precedence."""
         found = None
         for each in self.lists:
-            for _pattern, found in each.matching(name, port):
+            for found in each.deciding(name, port):
                 if not found.is_verified:
                     return found
         return found

@@ -5,13 +5,16 @@
 from __future__ import annotations
 
 import json
+import random
 
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress.plan import plan
 
+from _evernat_core.egress import fixed_suffix
 from evernat.egress import fingerprint, revocation
 from evernat.egress.netfilter import Labeled
-from evernat.egress.policy import Policy
+from evernat.egress.policy import Policy, parse_name
+from tests.support.counting import lines_run
 from tests.support.node.egress_samples import CLIENT, OTHER_CLIENT, SERVER, policy
 
 GROUPS = {
@@ -75,3 +78,78 @@ def test_the_policy_of_an_earlier_release_loads():
     lists = [{"group": "", "clients": ["0.0.0.0/0"], "names": ["*.a.example:8443"]}]
     old = Policy(json.dumps({"mode": "enforce", "verify": "dns", "sources": [], "lists": lists}))
     assert (old.id, bool(old.for_client(CLIENT).allows("x.a.example", 8443))) == (0, True)
+
+
+def policy_of(*lists):
+    documents = [{"group": f"g{at}", "clients": ["0.0.0.0/0"], "names": names} for at, names in enumerate(lists)]
+    return Policy(json.dumps({"mode": "enforce", "verify": "dns", "sources": [], "lists": documents}))
+
+
+def matches(pattern, name):
+    wanted, labels = pattern.split("."), name.split(".")
+    if len(labels) < len(wanted) or (len(labels) > len(wanted) and wanted[0] != "*"):
+        return False
+    for each, label in zip(reversed(wanted), reversed(labels)):
+        start, star, end = each.partition("*")
+        if not (label.startswith(start) and label[len(start) :].endswith(end) if star else label == each):
+            return False
+    return True
+
+
+def one_by_one(entries, name, port):
+    """Return the matches in the order of 0.7.3, which decides the entry that `evernat egress list` credits."""
+    found = [each for each in map(parse_name, entries) if matches(each[0], name) and each[1].has(port)]
+    return sorted(found, key=lambda each: ("*" in each[0], -fixed_suffix(each[0]).count(".")))
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_the_index_finds_what_comparing_each_entry_finds(seed):
+    chance = random.Random(seed)
+    ports = [1, 79, 80, 81, 255, 256, 443, 444, 32767, 32768, 65535]
+
+    def text(shortest):
+        return "".join(chance.choices("aab-", k=chance.randint(shortest, 2)))
+
+    def entry():
+        labels = [chance.choice([text(1), "*", f"{text(0)}*{text(0)}"]) for _each in range(chance.randint(0, 3))]
+        service = chance.choice(["", f":{chance.choice(ports)}", ":{}-{}".format(*sorted(chance.sample(ports, 2)))])
+        return ".".join([*labels, chance.choice("ab"), "c"]) + service + " verify=none" * (chance.random() < 0.05)
+
+    lists = [[entry() for _each in range(size)] for size in (3 ** (seed % 6 + 1), seed)]
+    client = policy_of(*lists).for_client(CLIENT)
+    hits = 0
+    for _each in range(150):
+        labels = [text(1) + text(0) for _each in range(chance.randint(0, 5))]
+        like_an_entry = parse_name(chance.choice(lists[0]))[0].replace("*", text(0) or "b")
+        name = chance.choice([".".join([*labels, chance.choice("ab"), "c"]), like_an_entry, like_an_entry, "c", ""])
+        port = chance.choice(ports)
+        wanted = [one_by_one(entries, name, port) for entries in lists]
+        assert [[*each.matching(name, port)] for each in client.lists] == wanted, (name, port)
+        services = [None] + [service for found in wanted for _pattern, service in found]
+        deciding = next((each for each in services[1:] if not each.is_verified), services[-1])
+        assert client.allows(name, port) == deciding, (name, port)
+        hits += deciding is not None
+    assert 0 < hits < 150
+
+
+@pytest.mark.parametrize(
+    "shape",
+    [
+        "bucket{0}.s3.*.amazonaws.com",
+        "bucket{0}-*.s3.amazonaws.com",
+        "*-bucket{0}.s3.amazonaws.com",
+        "*.app{0}.*.example.com",
+        "a{1}*.*b{2}.c{3}*{4}.*.example.com",
+        "{5}*{6}.*.example.com",  # hundreds of these match one name
+        "api.*.example.com:1{1}{2}{3}{4}",
+        "api.example.com:1{1}{2}{3}{4}",
+    ],
+)
+def test_no_lookup_visits_the_entries_of_a_long_list(shape):
+    entries = [shape.format(each, *f"{each:04}", "a" * (each % 31), "a" * (each // 31 % 31)) for each in range(3000)]
+    allows = policy_of(entries).for_client(CLIENT).allows
+    pattern, service = parse_name(entries[-1])
+    listed, port = pattern.replace("*", "a"), (*service.ports, 443)[0]
+    assert allows(listed, port)
+    for name in (listed, f"x{listed}", "a." * 100 + listed):
+        assert lines_run(allows, name, port) < 250, name
