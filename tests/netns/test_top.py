@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from lab.benchmark.growth import top
 from tests.support.netns.command_host import Host
 from tests.support.netns.data_path import ENI_ADDRESS, SERVERS, run
 
@@ -94,6 +95,12 @@ def test_it_shows_what_the_client_has_sent(host: Host) -> None:
     assert (client["sent"], client["received"]) == (900 * (ASKED + HEADERS), 900 * (ANSWERED + HEADERS))
     assert (client["packets"], client["connections"], client["new"]) == (1800, 2, 2)
     assert client["so_far"] == 1000 * (ASKED + ANSWERED + 2 * HEADERS)
+
+
+def test_closed_connections_with_ever_new_addresses_fit_in_32_mib() -> None:
+    cost, shown = top.sample(connections=150_000, addresses=150_000)
+    assert (shown["all"]["packets"], shown["all"]["connections"]) == (150_000, 0)
+    assert cost.mebibytes < 32
 
 
 MINUTES = """

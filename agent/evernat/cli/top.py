@@ -13,12 +13,14 @@ import contextlib
 import ipaddress
 import json
 import os
+import signal
 import socket
 import sys
 import time
 
 from _evernat_core import transit
 from evernat.cli import option_parser, usage
+from evernat.cli.top_traffic import Traffic
 from evernat.egress import condition
 from evernat.health import snapshot
 from evernat.kernel import conntrack, data_path, syn_probe, translator
@@ -28,6 +30,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
     from typing import Any
 
+    from evernat.cli.top_traffic import AddressTraffic
     from evernat.kernel.conntrack import Connection
     from evernat.pacemaker.names import Service
     from evernat.resources.settings import Settings
@@ -37,6 +40,8 @@ if TYPE_CHECKING:
 
 DONE, FAILED = 0, 3  # exit codes, as in `evernat status`
 DEFAULT_SECONDS, SECONDS_MAX = 5, 86400  # sampling time
+BATCH = 1000  # events that are held in memory before they are counted
+CATCH_UP_SECONDS = 2.0  # the limit for reading queued events at the end of a sample
 MIN_ADDRESS_WIDTH = 28
 DEFAULT_COUNT = 10  # rows per table
 USAGE = f"""usage: evernat top [--seconds N] [--by bytes|packets|connections] [--count N] [--json]
@@ -50,6 +55,10 @@ UNCOUNTED_WARNING = (
     "{} connections are not counted: they were opened before accounting was enabled (nf_conntrack_acct)."
 )
 INCOMPLETE_WARNING = "The kernel did not report every closed connection: some of their traffic is missing."
+APPROXIMATE_WARNING = (
+    "There were more than {limit} {title}s, so the smallest were dropped during the sample.\n"
+    "Each {title} can lack up to {error} {unit}, but the row 'all' is exact. Use a shorter sample for exact rows."
+)
 # "open" and "new" count connections. "so far" is the traffic of the open connections since they were opened.
 COLUMNS = ("download", "upload", "packets", "open", "new", "so far")
 UNITS = ("Mbit/s", "Mbit/s", "per second", "", "per second", "MB")
@@ -65,96 +74,6 @@ class Options:
         self.as_json = False
 
 
-class AddressTraffic:
-    """The traffic of one client or destination. The attribute names are JSON keys.
-
-    sent, received: bytes, from the client's point of view.
-    connections: open at the end of the sample.
-    new: opened during the sample.
-    so_far: bytes over the whole lifetime of the open connections.
-    """
-
-    def __init__(self) -> None:
-        self.sent = self.received = self.packets = self.connections = self.new = self.so_far = 0
-
-    @property
-    def bytes(self) -> int:
-        return self.sent + self.received
-
-
-class Traffic:
-    """All client traffic between two dumps of the conntrack table.
-
-    service_of: maps a client address to its service name, or to None if it is not a client of this node.
-    """
-
-    def __init__(self, before: Iterable[Connection], service_of: Callable[[bytes], str | None]) -> None:
-        self.clients: dict[bytes, AddressTraffic] = {}
-        self.destinations: dict[bytes, AddressTraffic] = {}
-        self.all = AddressTraffic()
-        self.uncounted = 0
-        self.missed = 0  # connections that disappeared without a destroy event
-        self.services: dict[bytes, str | None] = {}
-        self.names: dict[str, str] = {}  # the latest server name at each address, from the egress filter
-        self._service_of = service_of
-        self._before = {
-            key: (entry_id, counts) for key, entry_id, client, _unused, counts in before if self._is_client(client)
-        }
-        self._ended: dict[bytes, bytes] = {}
-
-    def _is_client(self, address: bytes) -> bool:
-        if address not in self.services:
-            self.services[address] = self._service_of(address)
-        return self.services[address] is not None
-
-    def end(self, ended: Iterable[Connection], is_early: bool = False) -> None:
-        """Add closed connections. is_early: they closed during the first dump, which may have missed old ones."""
-        for key, entry_id, client, server, counts in ended:
-            if self._is_client(client) and not (is_early and key not in self._before):
-                self._add(key, entry_id, client, server, counts, 0)
-                self._before.pop(key, None)
-                self._ended[key] = entry_id
-
-    def close(self, after: Iterable[Connection]) -> None:
-        """Add the connections of the second dump, except those that closed during it and are already counted."""
-        self.missed = len(self._before)
-        for key, entry_id, client, server, counts in after:
-            if self._is_client(client) and self._ended.get(key) != entry_id:
-                self._add(key, entry_id, client, server, counts, 1)
-                self.missed -= key in self._before
-
-    def _add(
-        self,
-        key: bytes,
-        entry_id: bytes,
-        client: bytes,
-        server: bytes,
-        counts: tuple[int, int, int, int] | None,
-        is_open: int,
-    ) -> None:
-        known, before = self._before.get(key, (b"", None))
-        is_new = known != entry_id
-        if counts is None:
-            self.uncounted += 1
-            counts = (0, 0, 0, 0)
-        packets_out, sent, packets_in, received = counts
-        packets, so_far = packets_out + packets_in, sent + received
-        if before is not None and not is_new:
-            sent, received, packets = sent - before[1], received - before[3], packets - before[0] - before[2]
-        for share in (
-            self.clients.get(client) or self.clients.setdefault(client, AddressTraffic()),
-            self.destinations.get(server) or self.destinations.setdefault(server, AddressTraffic()),
-            self.all,
-        ):
-            share.sent += sent
-            share.received += received
-            share.packets += packets
-            share.new += is_new
-            if is_open:
-                share.connections += 1
-                share.so_far += so_far
-
-
 def main(arguments: Sequence[str]) -> int:
     options = _options(arguments)
     if options is None:
@@ -168,7 +87,7 @@ def main(arguments: Sequence[str]) -> int:
             print("This node is not active for any clients. Run the command on the active node.")
             return DONE
         wanted = options.seconds if networks else 0
-        traffic, seconds, is_complete = sample_traffic(wanted, lambda address: service_of(address, networks))
+        traffic, seconds, is_complete = sample_traffic(wanted, lambda address: service_of(address, networks), options)
     except OSError as error:
         sys.stderr.write(f"evernat top: could not read the conntrack table: {error}\n")
         return FAILED
@@ -204,25 +123,49 @@ def _options(arguments: Sequence[str]) -> Options | None:
     return options if 0 < options.seconds <= SECONDS_MAX and options.count > 0 and is_known else None
 
 
-def sample_traffic(seconds: float, service_of: Callable[[bytes], str | None]) -> tuple[Traffic, float, bool]:
+def sample_traffic(
+    seconds: float, service_of: Callable[[bytes], str | None], options: Options | None = None
+) -> tuple[Traffic, float, bool]:
     """Return the traffic, the sampling time, and whether all destroy events arrived. Raises OSError.
 
     Both dumps walk the table in the same order, so every connection is sampled over about the same duration.
     """
+    options = options or Options()
     with conntrack.Events() as ends:
         began = time.monotonic()
         before = conntrack.dump(socket.AF_UNSPEC)
-        early = ends.receive()
-        traffic = Traffic(connections_in(before), service_of)
+        ends.receive()
+        traffic = Traffic(connections_in(before), service_of, options.by, options.count)
+        del before
+        traffic.end(_take(ends), is_early=True)
         with contextlib.suppress(KeyboardInterrupt):
-            ends.receive(max(0.0, began + seconds - time.monotonic()))
+            _count_closed(ends, traffic, began + seconds, waits=True)
+        _count_closed(ends, traffic, time.monotonic() + CATCH_UP_SECONDS, waits=False)
         ended = time.monotonic()
         after = conntrack.dump(socket.AF_UNSPEC)
-        ends.receive()
-        traffic.end(connections_in(ends.pieces[:early]), is_early=True)
-        traffic.end(connections_in(ends.pieces[early:]))
+        ends.unsubscribe()
+        while ends.receive(limit=BATCH):
+            traffic.end(_take(ends))
         traffic.close(connections_in(after))
         return traffic, ended - began, not (ends.lost or traffic.missed)
+
+
+def _count_closed(ends: conntrack.Events, traffic: Traffic, deadline: float, waits: bool) -> None:
+    """Count closed connections until the deadline, or without `waits` at most until none is queued."""
+    while (remaining := deadline - time.monotonic()) > 0 and ends.receive(remaining if waits else 0.0, BATCH):
+        try:  # Ctrl-C must not leave a batch half counted
+            signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
+            traffic.forget_ended()
+            traffic.end(_take(ends))
+        finally:
+            signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})
+
+
+def _take(ends: conntrack.Events) -> Iterator[Connection]:
+    """Remove the received events, and return their connections."""
+    pieces = ends.pieces.copy()
+    ends.pieces.clear()
+    return connections_in(pieces)
 
 
 def connections_in(pieces: Iterable[bytes]) -> Iterator[Connection]:
@@ -288,7 +231,7 @@ def as_data(traffic: Traffic, seconds: float, is_complete: bool, options: Option
 
     clients = rows(traffic.clients)
     for each in clients:
-        each["service"] = traffic.services[ipaddress.ip_address(each["address"]).packed] or None
+        each["service"] = traffic.service_of(ipaddress.ip_address(each["address"]).packed) or None
     return {
         "seconds": round(seconds, 3),
         "all": vars(traffic.all),
@@ -296,21 +239,21 @@ def as_data(traffic: Traffic, seconds: float, is_complete: bool, options: Option
         "destinations": [{**each, "name": traffic.names.get(each["address"])} for each in rows(traffic.destinations)],
         "uncounted": traffic.uncounted,
         "whole": is_complete,
+        "max_error": {"clients": traffic.clients.max_error, "destinations": traffic.destinations.max_error},
     }
 
 
 def format_lines(traffic: Traffic, seconds: float, is_complete: bool, options: Options) -> Iterable[str]:
-    several = len({name for name in traffic.services.values() if name is not None}) > 1
+    several = len(traffic.services) > 1
     clients = {
-        f"{_text(address)} ({traffic.services[address]})" if several else _text(address): share
+        f"{_text(address)} ({traffic.service_of(address)})" if several else _text(address): share
         for address, share in largest(traffic.clients, options)
     }
     destinations = {_text(address): share for address, share in largest(traffic.destinations, options)}
     width = max([MIN_ADDRESS_WIDTH, *map(len, clients)])
-    for title, rows, total in (
-        ("client", clients, len(traffic.clients)),
-        ("destination", destinations, len(traffic.destinations)),
-    ):
+    tables = (("client", clients, traffic.clients), ("destination", destinations, traffic.destinations))
+    for title, rows, table in tables:
+        total = len(table) if table.max_error is None else f"(over {table.limit})"
         servers = traffic.names if rows is destinations else {}
         yield f"{title:{width}}" + "".join(f"{name:>12}" for name in COLUMNS) + ("  latest name" if servers else "")
         yield " " * width + "".join(f"{name:>12}" for name in UNITS)
@@ -323,6 +266,10 @@ def format_lines(traffic: Traffic, seconds: float, is_complete: bool, options: O
         yield UNCOUNTED_WARNING.format(traffic.uncounted)
     if not is_complete:
         yield INCOMPLETE_WARNING
+    for title, _rows, table in tables:
+        if table.max_error is not None:
+            unit = "new connections" if table.by == "new" else table.by
+            yield APPROXIMATE_WARNING.format(limit=table.limit, title=title, error=table.max_error, unit=unit)
 
 
 def _row(name: str, share: AddressTraffic, seconds: float) -> str:

@@ -38,6 +38,7 @@ PROTOCOL_NUMBER, SOURCE_PORT, DESTINATION_PORT = 1, 2, 3
 ECHO = {socket.IPPROTO_ICMP: (4, 8, 0), socket.IPPROTO_ICMPV6: (7, 128, 129)}
 COUNTERS_SIZE = 28  # bytes: a header and two 8-byte numbers, each with its own header
 SO_RCVBUFFORCE = 33
+SOL_NETLINK, NETLINK_DROP_MEMBERSHIP = 270, 2
 EVENT_BUFFER_BYTES = 64 << 20  # holds events until they are read
 DUMP_SECONDS = 20.0  # timeout for reading the whole table
 RECV_BYTES = 1 << 17
@@ -134,6 +135,7 @@ class Events:
     ) -> None:
         self.pieces: list[bytes] = []
         self.lost = False
+        self._group = group
         self._socket = socket.socket(
             socket.AF_NETLINK, socket.SOCK_RAW | socket.SOCK_CLOEXEC, netlink.NETLINK_NETFILTER
         )
@@ -152,19 +154,27 @@ class Events:
     def close(self) -> None:
         self._socket.close()
 
-    def receive(self, seconds: float = 0.0) -> int:
-        """Receive events for `seconds`, or only the queued ones by default. Return the total number of datagrams."""
+    def unsubscribe(self) -> None:
+        """Stop further events. Those that are queued can still be received."""
+        self._socket.setsockopt(SOL_NETLINK, NETLINK_DROP_MEMBERSHIP, self._group.bit_length())
+
+    def receive(self, seconds: float = 0.0, limit: int | None = None) -> int:
+        """Receive events for `seconds`, or only the queued ones by default. Return the total number of datagrams.
+
+        limit: return as soon as `pieces` has this many.
+        """
         end = time.monotonic() + seconds
-        while True:
+        while limit is None or len(self.pieces) < limit:
             self._socket.settimeout(max(0.0, end - time.monotonic()))
             try:
                 self.pieces.append(self._socket.recv(RECV_BYTES))
             except (BlockingIOError, socket.timeout):
-                return len(self.pieces)
+                break
             except OSError as error:
                 if error.errno != errno.ENOBUFS:
                     raise
                 self.lost = True
+        return len(self.pieces)
 
 
 def read(piece: bytes, family: int = socket.AF_INET) -> Iterator[Connection]:

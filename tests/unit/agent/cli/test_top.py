@@ -5,16 +5,20 @@
 from __future__ import annotations
 
 import json
+import random
+import signal
 import socket
 import struct
 import time
+import tracemalloc
+from collections import Counter
 from types import SimpleNamespace
 from typing import Any
-from unittest.mock import MagicMock, Mock
+from unittest.mock import Mock
 
 import pytest
 
-from evernat.cli import top
+from evernat.cli import top, top_traffic
 from evernat.egress import files
 from evernat.kernel import conntrack
 from evernat.kernel.data_path import DataPath
@@ -28,7 +32,7 @@ def traffic(before: list[Any]) -> top.Traffic:
     return top.Traffic(before, lambda address: top.service_of(address, NETWORKS))
 
 
-def numbers(share: top.AddressTraffic) -> tuple[int, ...]:
+def numbers(share: top_traffic.AddressTraffic) -> tuple[int, ...]:
     return share.sent, share.received, share.packets, share.connections, share.new, share.so_far
 
 
@@ -151,42 +155,87 @@ def test_a_service_has_the_clients_that_the_data_path_leads_to_it(monkeypatch: p
         top.networks_of(served(""))
 
 
+class Kernel:
+    """A conntrack table and its destroy events, on a clock that runs only while the command waits.
+
+    first, second: the dumps.
+    early, during, late: the events of the first dump, of the sample, and of the second dump.
+    """
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, first: Any = (), second: Any = (), **events: Any) -> None:
+        self.pieces: list[bytes] = []
+        self.lost = False
+        self.now = 100.0
+        self.on_empty_queue = lambda: None
+        self._dumps = [(first, events.get("early", ())), (second, events.get("late", ()))]
+        self._during = iter(events.get("during", ()))
+        self._queue: list[bytes] = []
+        monkeypatch.setattr(conntrack, "Events", lambda: self)
+        monkeypatch.setattr(conntrack, "dump", self._dump)
+        monkeypatch.setattr(top, "time", SimpleNamespace(monotonic=lambda: self.now))
+        monkeypatch.setattr(top.os, "geteuid", lambda: 0)
+        monkeypatch.setattr(top.snapshot, "settings_here", list)
+        monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)
+
+    def __enter__(self) -> Kernel:
+        return self
+
+    def __exit__(self, *_error: object) -> None:
+        pass
+
+    def unsubscribe(self) -> None:
+        self._during = iter(())
+
+    def receive(self, seconds: float = 0.0, limit: int | None = None) -> int:
+        self.pieces += self._queue
+        self._queue = []
+        if seconds:
+            for piece in self._during:
+                self.pieces.append(piece)
+                if len(self.pieces) == limit:
+                    return limit
+            self.on_empty_queue()
+            self.now += seconds
+        return len(self.pieces)
+
+    def _dump(self, _family: int) -> list[bytes]:
+        pieces, events = self._dumps.pop(0)
+        self._queue += events
+        return [*pieces]
+
+
+def shown_as_json(capsys: pytest.CaptureFixture[str], *arguments: str) -> Any:
+    assert top.main(["--json", *arguments]) == top.DONE
+    return json.loads(capsys.readouterr().out)
+
+
 @pytest.mark.parametrize("is_lost", [False, True])
 def test_it_shows_what_was_carried_between_two_readings(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], is_lost: bool
 ) -> None:
-    """One connection stays, one ends during the first reading, and one after it."""
-    ends = MagicMock(lost=is_lost, **{"receive.return_value": 1})
-    ends.__enter__.return_value = ends
-    ends.pieces = [message(CLIENT, 2, (9, 9000, 9, 9000), 2), message(CLIENT, 3, (2, 30, 2, 40), 3)]
-    first = [message(CLIENT, 1, (1, 100, 1, 200)), message(CLIENT, 3, (1, 10, 1, 10), 3)]
-    monkeypatch.setattr(conntrack, "Events", lambda: ends)
-    monkeypatch.setattr(conntrack, "dump", Mock(side_effect=[first, [message(CLIENT, 1, (2, 600, 2, 900))]]))
-    monkeypatch.setattr(top.os, "geteuid", lambda: 0)
-    monkeypatch.setattr(top.snapshot, "settings_here", list)
-    monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)
-    assert top.main(["--json", "--seconds", "7"]) == top.DONE
-    told = json.loads(capsys.readouterr().out)
+    """One connection stays, one ends during the first reading, one after it, and one during the second."""
+    kernel = Kernel(
+        monkeypatch,
+        first=[message(CLIENT, 1, (1, 100, 1, 200)), message(CLIENT, 3, (1, 10, 1, 10), 3)],
+        early=[message(CLIENT, 2, (9, 9000, 9, 9000), 2)],
+        during=[message(CLIENT, 3, (2, 30, 2, 40), 3)],
+        late=[message(CLIENT, 4, (1, 5, 1, 6), 4)],
+        second=[message(CLIENT, 1, (2, 600, 2, 900)), message(CLIENT, 4, (1, 5, 0, 0), 4)],
+    )
+    kernel.lost = is_lost
+    told = shown_as_json(capsys, "--seconds", "7")
     (client,) = told["clients"]
-    assert (client["address"], client["sent"], client["received"], told["whole"]) == (CLIENT, 520, 730, not is_lost)
-    assert 0 < ends.receive.call_args_list[1].args[0] <= 7
-    assert ends.receive.call_count == 3  # what ends during the second reading is heard, too
+    assert (client["address"], client["sent"], client["received"], told["whole"]) == (CLIENT, 525, 736, not is_lost)
+    assert (told["seconds"], told["max_error"]) == (7, {"clients": None, "destinations": None})
 
 
 def test_the_screen_has_rates_under_their_names(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """Of two seconds, in which a connection ends during the first reading, and another one goes unheard."""
-    ends = MagicMock(lost=False, pieces=[message(CLIENT, 1, (4, 500_000, 6, 2_000_000))], **{"receive.return_value": 1})
-    ends.__enter__.return_value = ends
     first = [message(CLIENT, port, (0, 0, 0, 0)) for port in (1, 2)]
-    monkeypatch.setattr(conntrack, "Events", lambda: ends)
-    monkeypatch.setattr(conntrack, "dump", Mock(side_effect=[first, []]))
-    monkeypatch.setattr(top, "time", Mock(**{"monotonic.side_effect": [100.0, 100.0, 102.0]}))
-    monkeypatch.setattr(top.os, "geteuid", lambda: 0)
-    monkeypatch.setattr(top.snapshot, "settings_here", list)
-    monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)
-    assert top.main(["--by", "connections"]) == top.DONE
+    Kernel(monkeypatch, first, early=[message(CLIENT, 1, (4, 500_000, 6, 2_000_000))])
+    assert top.main(["--by", "connections", "--seconds", "2"]) == top.DONE
     lines = [" ".join(line.split()) for line in capsys.readouterr().out.splitlines()]
     assert lines[:4] == [
         "client download upload packets open new so far",
@@ -225,15 +274,97 @@ def test_programs_get_json_at_once_from_a_host_without_clients(monkeypatch: pyte
 
 
 def test_ctrl_c_ends_the_sampling_early_and_shows_the_results(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
-    ends = MagicMock(lost=False, pieces=[], **{"receive.side_effect": [0, KeyboardInterrupt, 0]})
-    ends.__enter__.return_value = ends
-    monkeypatch.setattr(conntrack, "Events", lambda: ends)
-    monkeypatch.setattr(conntrack, "dump", Mock(side_effect=[[], [message(CLIENT, 1, (2, 600, 2, 900))]]))
-    monkeypatch.setattr(top.os, "geteuid", lambda: 0)
-    monkeypatch.setattr(top.snapshot, "settings_here", list)
-    monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)
-    assert top.main(["--json"]) == top.DONE
-    assert json.loads(capsys.readouterr().out)["all"]["sent"] == 600
+    closed = [message(CLIENT, 2, (1, 7, 0, 0))]
+    kernel = Kernel(monkeypatch, second=[message(CLIENT, 1, (2, 600, 2, 900))], during=closed)
+    kernel.on_empty_queue = Mock(side_effect=KeyboardInterrupt)
+    told = shown_as_json(capsys)
+    assert (told["all"]["sent"], told["seconds"]) == (607, 0)
+
+
+def test_ctrl_c_loses_no_connection_that_is_being_counted(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
+    def interrupted(address: bytes, _networks: Any) -> str:
+        if address == socket.inet_aton(OTHER):
+            signal.raise_signal(signal.SIGINT)
+        return "nat-a"
+
+    Kernel(monkeypatch, during=[message(client, 1, (1, 10, 0, 0)) for client in (CLIENT, OTHER, CLIENT)])
+    monkeypatch.setattr(top, "service_of", interrupted)
+    previous = signal.signal(signal.SIGINT, signal.default_int_handler)
+    try:
+        assert shown_as_json(capsys)["all"]["sent"] == 30
+    finally:
+        signal.signal(signal.SIGINT, previous)
+
+
+def closed_between(client: int, server: int, size: int = 10) -> bytes:
+    """Return the event of a connection between the addresses 10.0.0.0 + client and 11.0.0.0 + server."""
+    event = message(CLIENT, 1, (1, size, 0, 0)).replace(socket.inet_aton(CLIENT), (0x0A000000 + client).to_bytes(4))
+    return event.replace(socket.inet_aton(SERVER), (0x0B000000 + server).to_bytes(4))
+
+
+def test_a_longer_sample_needs_no_more_memory(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
+    """Each connection has a new source and a new destination, and half of the sources are clients."""
+
+    def peak_bytes(count: int) -> int:
+        Kernel(monkeypatch, during=(closed_between(each, each) for each in range(count)))
+        tracemalloc.start()
+        try:
+            assert shown_as_json(capsys)["all"]["new"] == count / 2
+            return tracemalloc.get_traced_memory()[1]
+        finally:
+            tracemalloc.stop()
+
+    monkeypatch.setattr(top, "BATCH", 100)
+    monkeypatch.setattr(top_traffic, "MAX_ADDRESSES", 200)
+    monkeypatch.setattr(top, "service_of", lambda address, _networks: "" if address[3] % 2 else None)
+    assert peak_bytes(12_000) < 1.2 * peak_bytes(2000)
+
+
+@pytest.mark.parametrize(("servers", "count", "is_exact"), [(50, 10, True), (51, 10, False), (60, 30, True)])
+def test_it_reports_when_rows_are_not_exact(
+    monkeypatch: pytest.MonkeyPatch, capsys: Any, servers: int, count: int, is_exact: bool
+) -> None:
+    monkeypatch.setattr(top_traffic, "MAX_ADDRESSES", 50)
+    events = [closed_between(0x205, server) for server in range(servers)]
+    Kernel(monkeypatch, during=events)
+    error = shown_as_json(capsys, f"--count={count}")["max_error"]
+    assert error == {"clients": None, "destinations": None if is_exact else 10}
+    Kernel(monkeypatch, during=events)
+    top.main([f"--count={count}"])
+    screen = capsys.readouterr().out
+    assert ("Each destination can lack up to 10 bytes" in screen) != is_exact
+    assert ("all 1 " in screen, f"all {servers if is_exact else '(over 50)'} " in screen) == (True, True)
+
+
+def test_open_connections_are_never_dropped(monkeypatch: pytest.MonkeyPatch, capsys: Any) -> None:
+    monkeypatch.setattr(top_traffic, "MAX_ADDRESSES", 50)
+    Kernel(monkeypatch, second=[closed_between(0x205, server) for server in range(200)])
+    assert shown_as_json(capsys)["max_error"]["destinations"] is None
+
+
+@pytest.mark.parametrize(("by", "column"), [("bytes", "sent"), ("packets", "packets"), ("connections", "new")])
+def test_the_largest_stay_within_the_reported_error(
+    monkeypatch: pytest.MonkeyPatch, capsys: Any, by: str, column: str
+) -> None:
+    """Among destinations that keep changing, one is large from the start, and one only in the second half."""
+    chance = random.Random(1)
+    traffic = [
+        (chance.choice([1, 1 + (each > 2000), *chance.choices(range(3, 1500), k=8)]), chance.randint(1, 99))
+        for each in range(4000)
+    ]
+    real = Counter[str]()
+    for server, size in traffic:
+        real[f"11.0.{server >> 8}.{server & 255}"] += size if by == "bytes" else 1
+    monkeypatch.setattr(top, "BATCH", 20)
+    monkeypatch.setattr(top_traffic, "MAX_ADDRESSES", 100)
+    Kernel(monkeypatch, during=[closed_between(0x205, *each) for each in traffic])
+    told = shown_as_json(capsys, "--by", by, "--count", "50")
+    rows = {each["address"]: each[column] for each in told["destinations"]}
+    error = told["max_error"]["destinations"]
+    assert [*rows][:2] == ["11.0.0.1", "11.0.0.2"]
+    assert all(0 <= real[address] - counted <= error for address, counted in rows.items())
+    assert 0 < error <= real.total() / 50
+    assert told["all"][column] == real.total()
 
 
 def test_destinations_have_names_from_the_egress_filter(egress_filter: Any, monkeypatch: Any, capsys: Any) -> None:

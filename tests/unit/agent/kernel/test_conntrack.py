@@ -69,6 +69,14 @@ def test_connection_end_events_are_received_and_their_loss_is_reported(wire: Moc
     assert [socket.inet_ntoa(each[2]) for each in conntrack.read(ends.pieces[0])] == ["10.0.2.1"]
 
 
+def test_receiving_ends_at_the_limit_although_events_keep_coming(wire: Mock) -> None:
+    wire.recv.side_effect = lambda _size: message("10.0.2.1", conntrack.DELETE)
+    with conntrack.Events() as ends:
+        assert (ends.receive(60.0, limit=3), ends.receive(limit=3)) == (3, 3)
+        ends.unsubscribe()
+    wire.setsockopt.assert_called_with(270, 2, 3)  # SOL_NETLINK, NETLINK_DROP_MEMBERSHIP, NFNLGRP_CONNTRACK_DESTROY
+
+
 @pytest.mark.parametrize(("most", "found"), [(1, ["10.0.2.1"]), (5, ["10.0.2.1", "10.0.3.1"])])
 def test_some_clients_are_taken_from_the_beginning_of_the_table(wire: Mock, most: int, found: list[str]) -> None:
     wire.recv.side_effect = [message("10.0.1.4") + message("10.0.2.1") * 2, message("10.0.3.1") + DONE]
