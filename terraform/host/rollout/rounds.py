@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from rollout import clients, decisions, layout, nat64, readiness
 from rollout.bans import Ban
@@ -42,6 +42,11 @@ def build_target(config: Config, last_good: LastGood, vpc: clients.Vpc, earlier:
     given, former = {**config.variables, "cluster_nodes": nodes}, earlier.variables["cluster_nodes"] if earlier else ()
     resolved = clients.resolve(given, vpc, last_good.route_table_ids, config.shared_client_cidrs, former)
     return Target(config, nat64.with_clients(resolved, given, vpc, former), layout.describe(nodes))
+
+
+def fallback_config(earlier: Config, desired: Config) -> Config:
+    """Return the last working configuration. It hands over if the desired one does, so that no refusal stops that."""
+    return replace(earlier, hand_over=True, take_over=False) if desired.hand_over else earlier
 
 
 def live_reports(published: Mapping[str, Report], now: float) -> dict[str, Report]:

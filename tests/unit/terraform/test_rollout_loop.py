@@ -9,10 +9,12 @@ import re
 from collections.abc import Callable
 
 import pytest
+from rollout import model, node
+from rollout.commands import CommandError
 
 from evernat.state import cutover
 from lab import ROOT
-from tests.support.terraform.simulated_rollout import HOOK_SECONDS, TimeIsUp, World
+from tests.support.terraform.simulated_rollout import HOOK_SECONDS, Machine, TimeIsUp, World
 
 Scenario = Callable[[World], None]
 Prepare = Callable[[Scenario], World]
@@ -132,6 +134,57 @@ def test_a_lost_address_is_not_taken_back_and_is_drift_unless_it_was_handed_over
     world.holders["eipalloc-a"], world.routes["rtb-a"], world.writes = holder, "eni-other", []
     world.run(until_outcome=False)
     assert (world.writes, cutover.pending()) == ([], ["eipalloc-a", "rtb-a"] if hands_over else [])
+
+
+REFUSAL = "cluster_token is 0: it must be from 200 to 600000 ms."
+
+
+@pytest.fixture
+def applied_tokens(monkeypatch: pytest.MonkeyPatch) -> list[int]:
+    """The value of cluster_token in each run of the playbook, which refuses 0."""
+    tokens: list[int] = []
+    accept = Machine.configure
+
+    def configure(machine: Machine, target: model.Target, *options: str) -> None:
+        if target.variables["cluster_token"] == 0:
+            raise CommandError("ansible-playbook", REFUSAL)
+        tokens.append(target.variables["cluster_token"])
+        accept(machine, target, *options)
+
+    monkeypatch.setattr(Machine, "configure", configure)
+    return tokens
+
+
+def test_a_refused_setting_fails_the_first_apply_with_its_name(prepare: Prepare, applied_tokens: list[int]) -> None:
+    world = prepare(lambda world: world.begin_apply(token=0))
+    world.run(60)
+    assert (world.outcome, applied_tokens) == (f"nat-a: {REFUSAL}", [])
+
+
+def test_a_refused_setting_does_not_stop_a_hand_over(prepare: Prepare, applied_tokens: list[int]) -> None:
+    world = prepare(take_over)
+    world.run()
+    world.begin_apply(token=0, hand_over=True)
+    world.run(60, until_outcome=False)
+    world.holders["eipalloc-a"], world.routes["rtb-a"], world.writes = "eni-other", "eni-other", []
+    world.run(until_outcome=False)
+    assert (world.writes, cutover.pending(), {*applied_tokens}) == ([], ["eipalloc-a", "rtb-a"], {1000})
+
+
+@pytest.mark.parametrize("was_refused", [True, False])
+def test_a_refused_setting_does_not_stop_a_replacement(
+    prepare: Prepare, applied_tokens: list[int], was_refused: bool
+) -> None:
+    world = prepare(settled)
+    world.begin_apply(token=0)
+    if was_refused:
+        world.run(60)
+        assert world.outcome == f"nat-a: {REFUSAL}"
+    (node.STATE_DIR / "report.json").unlink()
+    applied_tokens.clear()
+    world.exit_standby(has_rebooted=True)
+    world.run(until_outcome=False)
+    assert (world.lifecycle, {*applied_tokens}) == (model.IN_SERVICE, {1000})
 
 
 @pytest.mark.parametrize(("scenario", "pending"), [(new_setting, []), (new_address, ["eipalloc-new"])])
