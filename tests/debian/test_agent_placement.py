@@ -10,6 +10,7 @@ from pathlib import Path
 
 import jinja2
 import pytest
+from ansible_collections.evernat.aws.plugins.plugin_utils._setting_ranges import MAX_STICKINESS
 
 from tests.support.debian_pacemaker import RECORDED, as_old
 
@@ -90,6 +91,18 @@ def test_a_planned_move_is_one_transition(host: tuple[Path, dict[str, str]], tmp
     scheduler.change(WANTED, "")
     scheduler.change(*NOT_BARRED)
     assert scheduler.hosts("(?:stop|start)") == []  # nothing pulls it back
+
+
+@pytest.mark.parametrize(("stickiness", "target"), [(MAX_STICKINESS, "nat-b"), (MAX_STICKINESS + 1, "")])
+def test_the_highest_accepted_stickiness_is_the_last_that_allows_a_switchover(
+    host: tuple[Path, dict[str, str]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch, stickiness: int, target: str
+) -> None:
+    monkeypatch.setitem(SETTINGS, "stickiness", stickiness)
+    scheduler = Scheduler(host[1], tmp_path / "cib.xml", "nat-a")
+    holder = '<nvpair id="eni-meta-holder" name="holder" value="nat-a"/>'
+    scheduler.change('"resource-stickiness" value="1000"/>', f'"resource-stickiness" value="{stickiness}"/>{holder}')
+    scheduler.want()
+    assert scheduler.next() == target
 
 
 def test_the_old_host_takes_it_back_when_the_other_one_has_failed(scheduler: Scheduler) -> None:

@@ -16,7 +16,7 @@ import sys
 import time
 from typing import TYPE_CHECKING, TypeVar
 
-from _evernat_core import parsers
+from _evernat_core.agent_parameters import PARSERS
 from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from evernat.aws import session
 from evernat.aws.imds import Metadata, find_instance_id
@@ -177,12 +177,12 @@ def act(options: Mapping[str, str]) -> str:
     action = options.get("action", "off")
     if action not in ("off", "monitor"):
         raise ocf.Failure(f"the action is {action!r}, not off, monitor or metadata")
-    account = FencingClient(_checked(options, "region", parsers.region))
+    account = FencingClient(_checked(options, "region", PARSERS["region"]))
     if action == "monitor":
         return _monitor(account, options)
-    target = _checked(options, "plug", parsers.aws_id("i"))
+    target = _checked(options, "plug", PARSERS["instance_id"])
     seconds = _checked(
-        {"power_timeout": str(DEFAULT_POWER_TIMEOUT_SECONDS), **options}, "power_timeout", parsers.integer(1, 3600)
+        {"power_timeout": str(DEFAULT_POWER_TIMEOUT_SECONDS), **options}, "power_timeout", PARSERS["power_timeout"]
     )
     deadline = Deadline(seconds)
     return wait_gone(lambda: classify(account.states(account.own, target), account.own, target), deadline, time.sleep)

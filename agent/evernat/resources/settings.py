@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from _evernat_core import parsers
+from _evernat_core.agent_parameters import PARSERS
 from evernat.kernel.netconfig import LinkConfig
 from evernat.pacemaker import ocf
 from evernat.pacemaker.ocf import parameter
@@ -26,48 +26,48 @@ class Settings(ocf.Settings):
     private_ip: str
     subnet: tuple[str, int]  # network address and prefix length
     link = 1  # which conntrackd replicates the connections: 1 is conntrackd.service, 2 is conntrackd-2.service
-    region: str = parameter("AWS region.", parsers.region, required=True)
+    region: str = parameter("AWS region.", PARSERS["region"], required=True)
     gateway: str | None = parameter(
-        "Router of the subnet. Empty: the first address of the subnet.", parsers.ipv4, reloadable=False
+        "Router of the subnet. Empty: the first address of the subnet.", PARSERS["gateway"], reloadable=False
     )
     endpoint: str | None = parameter(
-        "URL of the EC2 API. Empty: the regional endpoint, https://ec2.REGION.amazonaws.com", parsers.http_url
+        "URL of the EC2 API. Empty: the regional endpoint, https://ec2.REGION.amazonaws.com", PARSERS["endpoint"]
     )
     instance_id: str | None = parameter(
         "EC2 instance ID of this node. Empty: read from DMI or from the instance metadata service (version 2).",
-        parsers.aws_id("i"),
+        PARSERS["instance_id"],
     )
     route_table: int = parameter(
-        "Number of the ENI's own routing table.", parsers.integer(1, 2**31 - 1), default="100", reloadable=False
+        "Number of the ENI's own routing table.", PARSERS["route_table"], default="100", reloadable=False
     )
     rule_priority: int = parameter(
         "Priority of the routing rules that select the ENI's table.",
-        parsers.integer(1, 32765),
+        PARSERS["rule_priority"],
         default="100",
         reloadable=False,
     )
     fencing: bool = parameter(
         "True if the cluster fences (stonith-enabled=true). A node outside this partition is then known to be off."
         " A start therefore forces the detach at once, without a probe, hold-down or grace period.",
-        parsers.boolean,
+        PARSERS["fencing"],
         default="false",
     )
     replication: bool = parameter(
         "True if conntrackd runs on both nodes. A start then writes the replica of the peer's connections to"
         " the kernel before the link comes up, so that they survive.",
-        parsers.boolean,
+        PARSERS["replication"],
         default="false",
     )
     data_path: str | None = parameter(
         "Absolute path of the command that manages firewall rules and sysctl settings. Its check subcommand lists"
         " what is missing and exits with 1; apply restores it. The command runs if the rules or settings"
         " have changed since its last successful check. Empty: only IP forwarding and a SNAT rule are checked.",
-        parsers.command,
+        PARSERS["data_path"],
     )
     repair: bool = parameter(
         "Whether a recurring monitor on the active node restores what is missing: the ENI's link, address, routes and"
         " routing rules, and what the data_path command lists. False: every fault fails the monitor.",
-        parsers.boolean,
+        PARSERS["repair"],
         default="true",
     )
 

@@ -63,6 +63,21 @@ def test_check_mode_reports_the_changes_and_writes_nothing(pair: PairUnderTest) 
     assert devices(pair) == {}
 
 
+def test_an_endpoint_without_a_scheme_is_refused_and_loses_no_packet(pair: PairUnderTest) -> None:
+    """In the CIB, it would stop NAT and both watchers."""
+    endpoint = "ec2.eu-west-1.amazonaws.com"
+    mark = pair.lab.aws.calls.mark()
+    with pair.moves() as moves, pair.traffic() as traffic:
+        refused = pair.playbook("site", "-e", f"cluster_endpoint={endpoint}", check=False)
+        record = traffic.stop()
+    assert refused.rc != 0
+    assert f"cluster_endpoint: {endpoint} is not an http(s) URL" in refused.output
+    assert (refused.changed, pair.lab.aws.calls.mutating(mark), moves) == (0, [], [])
+    assert 'name="endpoint"' not in pair.run(pair.holder, "cibadmin", "--query", "--scope", "resources")
+    assert record.lost == 0, f"{record.lost} of {record.sent} packets were lost"
+    pair.wait_sound()
+
+
 def test_a_new_key_and_token_and_fencing_lose_no_packet(pair: PairUnderTest) -> None:
     """Corosync is restarted for the key, and told of the token."""
     # What a cleanup has found running, Pacemaker would restart for new settings. So this is a start of its own.

@@ -95,6 +95,25 @@ def test_apply_admits_the_new_block_to_the_security_group_and_loses_no_packet(cl
     assert (record.died(), record.outages) == ([], ())
 
 
+def test_an_endpoint_without_a_scheme_fails_the_apply_and_loses_no_packet(cluster, clients):
+    """In the CIB, it would stop NAT and both watchers. A replacement starts from the last settings that worked."""
+    endpoint = "ec2.eu-west-1.amazonaws.com"
+    active = cluster.instances()[cluster.status("nat-a")["services"][0]["holder"]]
+    [standby] = [each for each in cluster.instances().values() if each != active]
+    resources = cluster.run(active, "cibadmin", "--query", "--scope", "resources")
+
+    cluster.set(settings={"cluster_endpoint": endpoint})
+    output = " ".join(cluster.tofu("apply", "-auto-approve", "-no-color", codes=(1,)).split())
+    assert f"cluster_endpoint: {endpoint} is not an http(s) URL" in output
+    assert cluster.run(active, "cibadmin", "--query", "--scope", "resources") == resources
+
+    cluster.lab.ec2.terminate_instances(InstanceIds=[standby])
+    cluster.wait_in_service(without=[standby])
+    cluster.apply(settings=None)
+    [record] = clients.stop().values()
+    assert (record.died(), record.outages) == ([], ())
+
+
 def test_a_ban_fails_an_apply_until_it_is_cleared_and_ends_with_its_instance(cluster, clients):
     active = cluster.instances()[cluster.status("nat-a")["services"][0]["holder"]]
     [(name, standby)] = [each for each in cluster.instances().items() if each[1] != active]

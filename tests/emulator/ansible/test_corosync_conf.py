@@ -118,18 +118,18 @@ def test_an_address_that_corosync_would_refuse_is_forgotten_first(render: Render
 
 
 REFUSED: dict[str, tuple[dict[str, Any], str]] = {
-    "a tiny token": ({"cluster_token": 100}, "cluster_token is 100 ms: Corosync needs 200 at least."),
+    "a tiny token": ({"cluster_token": 100}, "cluster_token is 100: it must be from 200 to 600000 ms."),
     "a low token on a heartbeat derived from it": (
         {"cluster_token": 500, "cluster_knet_ping": {}},
         "cluster_token is 500 ms: below 1000 ms the link flaps unless cluster_knet_ping sets interval and timeout.",
     ),
     "a tiny consensus": (
         {"cluster_consensus": 50},
-        "cluster_consensus is 50 ms: it must be 0 (1.2 times the token) or 200",
+        "cluster_consensus is 50: it must be 0 (1.2 times the token), or from 200",
     ),
     "a heartbeat without effect": (
         {"cluster_knet_ping": {"interval": 50, "timeout": 1000}},
-        "cluster_knet_ping.interval is 50 ms: below 200 ms it has no effect",
+        "cluster_knet_ping.interval is 50: it must be 0 (derived from the token), or from 200",
     ),
     "a hasty heartbeat": (
         {"cluster_knet_ping": {"interval": 300, "timeout": 500}},

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._routing_numbers import mismatches, router_problems
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import VALID_RANGES
+from ansible_collections.evernat.aws.plugins.plugin_utils._setting_ranges import problems as range_problems
 
 from lab import ROOT
 from tests.support.terraform.deployment import hcl
@@ -37,11 +37,7 @@ TEMPLATED = [2, 150, "{{ router_table }}", "{{ cluster_rule_priority }}", 200]
 def first_problem(nodes: int, table: int, cluster_table: int, priority: int, cluster_priority: int) -> list[str]:
     router = {"table": table, "rule_priority": priority}
     cluster = {"route_table": cluster_table, "rule_priority": cluster_priority}
-    out_of_range = [
-        f"cluster_{name} is {cluster[name]}: it must be from {low} to {high}."
-        for name, (low, high) in VALID_RANGES.items()
-        if not low <= cluster.get(name, low) <= high
-    ]
+    out_of_range = range_problems({f"cluster_{name}": value for name, value in cluster.items()})
     return [*router_problems(router, nodes), *out_of_range, *mismatches(router, cluster, nodes)][:1]
 
 

@@ -8,7 +8,7 @@ the output of its meta-data action.
 
 from __future__ import annotations
 
-from _evernat_core import parsers
+from _evernat_core.agent_parameters import PARSERS
 from evernat.pacemaker.ocf import parameter
 from evernat.resources import settings as common_settings
 
@@ -17,26 +17,28 @@ class Settings(common_settings.Settings):
     """The parsed parameters of a floating ENI resource."""
 
     interface_id: str = parameter(
-        "ID of the ENI, such as eni-0123456789abcdef0.", parsers.aws_id("eni"), required=True, unique=True
+        "ID of the ENI, such as eni-0123456789abcdef0.", PARSERS["interface_id"], required=True, unique=True
     )
     mac_address: str = parameter(
-        "MAC address of the ENI. It moves with the ENI, so it shows which node has the ENI.", parsers.mac, required=True
+        "MAC address of the ENI. It moves with the ENI, so it shows which node has the ENI.",
+        PARSERS["mac_address"],
+        required=True,
     )
-    private_ip: str = parameter("Primary private IPv4 address of the ENI.", parsers.ipv4, required=True)
-    subnet: tuple[str, int] = parameter("CIDR block of the ENI's subnet.", parsers.ipv4_subnet, required=True)
+    private_ip: str = parameter("Primary private IPv4 address of the ENI.", PARSERS["private_ip"], required=True)
+    subnet: tuple[str, int] = parameter("CIDR block of the ENI's subnet.", PARSERS["subnet"], required=True)
     device_index: int = parameter(
         "Device index to try first on this node. The next free one is used if it is in use.",
-        parsers.integer(1, 31),
+        PARSERS["device_index"],
         default="1",
     )
     detach_grace: int = parameter(
         "Seconds that the detach from an unresponsive node may take before it is forced, once.",
-        parsers.integer(0, 600),
+        PARSERS["detach_grace"],
         default="5",
     )
     holddown: int = parameter(
         "Seconds for which a new attachment to the peer is left alone, even if the peer does not answer yet.",
-        parsers.integer(0, 3600),
+        PARSERS["holddown"],
         default="10",
     )
 

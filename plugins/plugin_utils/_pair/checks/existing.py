@@ -12,10 +12,10 @@ the nodes share one floating ENI, which has variables of its own (the *_SHARED_E
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.plugin_utils import _agent_checks
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks.variables import MAX_HOSTS
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.host_vars import (
@@ -23,7 +23,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.host_vars 
     EGRESS_IP_KEYS,
     INTERFACE_KEYS,
 )
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import MAC, check_required
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import check_required
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
 
 Settings = Mapping[str, Any]
@@ -35,19 +35,14 @@ UNIQUE_KEYS = (
     ("name",), ("address", "private_ips"), ("interface_id",), ("mac_address",), ("public_ip",), ("allocation_id",),
     ("route_table_ids",),
 )  # fmt: skip
-# For each key, the pattern that its values must match and an example for the error message.
+MAC_FORMAT = ("mac_address", '"06:00:00:00:00:01", in quotes')
+# For each key, the agents' parameter that gets its values, and an example for the error message.
 VALUE_FORMATS = {
-    **dict.fromkeys(("mac_address", "eni_mac"), (MAC, '"06:00:00:00:00:01", in quotes')),
-    **{
-        key: (re.compile(rf"{kind}-[0-9a-f]{{8,17}}\Z"), f"{kind}-0123456789abcdef0")
-        for kind, keys in {
-            "eni": ("interface_id", "eni_id"),
-            "eipalloc": ("allocation_id", "eip_allocation_id"),
-            "rtb": ("route_table_ids",),
-            "sg": ("security_group_ids",),
-        }.items()
-        for key in keys
-    },
+    **dict.fromkeys(("mac_address", "eni_mac"), MAC_FORMAT),
+    **dict.fromkeys(("interface_id", "eni_id"), ("interface_id", "eni-0123456789abcdef0")),
+    **dict.fromkeys(("allocation_id", "eip_allocation_id"), ("allocation_id", "eipalloc-0123456789abcdef0")),
+    "route_table_ids": ("route_tables", "rtb-0123456789abcdef0"),
+    "security_group_ids": ("security_groups", "sg-0123456789abcdef0"),
 }
 
 
@@ -66,7 +61,7 @@ def _normalize_value(key: str, value: Any) -> Any:
         return value.replace("-", ":")
     if isinstance(value, list):
         return [each.lower() for each in value]
-    return value.lower().replace("-", ":") if VALUE_FORMATS[key][0] is MAC else value.lower()
+    return value.lower().replace("-", ":") if VALUE_FORMATS[key] is MAC_FORMAT else value.lower()
 
 
 def problems(settings: Settings, host: str, inventory: Sequence[str]) -> list[str]:
@@ -88,8 +83,8 @@ def _inventory_problems(settings: Settings, host: str, inventory: Sequence[str])
 
 
 def _format_problems(values: Settings) -> Iterator[str]:
-    for key, (form, example) in VALUE_FORMATS.items():
-        invalid = [each for each in _as_list(values, key) if not form.match(each)]
+    for key, (parameter, example) in VALUE_FORMATS.items():
+        invalid = [each for each in _as_list(values, key) if _agent_checks.refusal(parameter, each)]
         yield from (f"{key} is {each}, and must be like {example}." for each in invalid)
 
 

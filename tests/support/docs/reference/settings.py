@@ -10,6 +10,7 @@ from typing import Any
 
 import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
+from ansible_collections.evernat.aws.plugins.plugin_utils._setting_ranges import RANGES
 
 from tests.support.docs import markdown, roles, terraform_module
 
@@ -93,6 +94,8 @@ def _row(name: str, option: dict[str, Any], actual_default: Any) -> list[str]:
     text = _from_ansible_markup(description if isinstance(description, str) else " ".join(description))
     if "choices" in option:
         text += f" Choices: {markdown.code_list(option['choices'])}."
+    if limits := RANGES.get(name.replace("[]", "")):
+        text += f" Range: {limits}."
     return [f"`{name}`", option["type"], _default(option, actual_default), text]
 
 

@@ -8,8 +8,9 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import VALID_RANGES
+from ansible_collections.evernat.aws.plugins.plugin_utils._setting_ranges import RANGES
 
+from _evernat_core.agent_parameters import PARSERS
 from evernat.pacemaker.ocf import Parameter
 from evernat.resources.eip import settings as eip_settings
 from evernat.resources.eni import settings as eni_settings
@@ -19,7 +20,7 @@ ROLE = Path(__file__).resolve().parents[4] / "roles" / "cluster"
 # Without a value, the agents leave these off.
 OFF = {"check_interval", "home_after", "fencing", "replication"}
 PARAMETERS = {
-    f"{module.__name__.partition('.')[0]} {name}": parameter
+    f"{module.__name__} {name}": parameter
     for module in (eni_settings, eip_settings, watcher_settings)
     for of_class in module.Settings.__mro__
     for name, parameter in vars(of_class).items()
@@ -34,9 +35,14 @@ def test_a_parameter_has_the_default_and_the_range_of_its_variable(name: str) ->
     default = defaults.get(f"cluster_{parameter.name}")
     if parameter.default and default is not None and parameter.name not in OFF:
         assert parameter.parse(parameter.default) == default
-    if isinstance(default, int) and not isinstance(default, bool) and parameter.name != "check_interval":
-        least, most = VALID_RANGES[parameter.name]
+    if isinstance(default, int) and not isinstance(default, bool):
+        least, most = RANGES[f"cluster_{parameter.name}"][:2]
         assert [parameter.parse(str(value)) for value in (least, most)] == [least, most]
-        for value in (least - 1, most + 1):
-            with pytest.raises(ValueError, match=f"from {least} to {most}"):
+        for value in (-1 if parameter.name == "check_interval" else least - 1, most + 1):
+            with pytest.raises(ValueError, match=f" to {most}"):
                 parameter.parse(str(value))
+
+
+@pytest.mark.parametrize("name", PARAMETERS)
+def test_a_parameter_has_the_parser_that_the_control_node_uses(name: str) -> None:
+    assert PARAMETERS[name].parse is PARSERS[PARAMETERS[name].name]

@@ -36,7 +36,7 @@ def test_the_task_fails_with_a_mistake_and_warns_with_and_without_one() -> None:
     derived = {**judged(SHARED, {}).settings, "cluster_managed_by": "configure"}
     assert sound == {"changed": False, "variables": derived, "warnings": warnings}
     assert sound["variables"]["router_sync_peer"]
-    assert wrong == {"failed": True, "msg": "router_mark: 999 is not in 1 to 255.", "warnings": warnings}
+    assert wrong == {"failed": True, "msg": "router_mark is 999: it must be from 1 to 255.", "warnings": warnings}
 
 
 @pytest.mark.parametrize("example", [SHARED, ZONES])
@@ -72,7 +72,7 @@ def test_mistakes_of_all_kinds_are_named_at_once() -> None:
         "monitoring_interval": "often",
         "monitoring_webhook": "hooks.example/SECRET",
     }
-    problems = "\n".join(judged(SHARED, changes).problems)
+    problems = action(ActionModule, []).run(task_vars=variables(SHARED, changes))["msg"]
     assert [name for name in changes if name not in problems] == []
     assert "SECRET" not in problems
 

@@ -256,8 +256,8 @@ def test_the_settings_of_a_host_are_compared_before_it_is_changed() -> None:
 
 
 def test_a_mistake_in_the_settings_of_a_host_is_named_unless_it_comes_of_a_missing_fact() -> None:
-    given = {"inventory_hostname": "nat-a", "router_eni_ip": trust_as_template("{{ a_fact }}"), "cluster_token": 5}
+    given = {"inventory_hostname": "nat-a", "router_eni_ip": trust_as_template("{{ a_fact }}"), "cluster_name": "$"}
     assert [each.split()[0] for each in module().host_problems({**given, "router_client_cidrs": []})] == [
         "router_eni_mac",
-        "cluster_token",
+        "cluster_name",
     ]

@@ -41,7 +41,7 @@ FACTS = {"processor_count": 2, "ens5": {"device": "ens5", "ipv4": {"address": "1
         ),
         ({"eni_mac": "06:00"}, ["router_eni_mac: 06:00 is not a MAC address."]),
         ({"client_cidrs": []}, ["router_client_cidrs is empty: no client could use the NAT."]),
-        ({"mark": 256}, ["router_mark: 256 is not in 1 to 255."]),
+        ({"eni_mac": "06-00-00-00-00-01"}, ["router_eni_mac: 06-00-00-00-00-01 is not a MAC address."]),
         *(
             ({"table": table}, [f"router_table is {table}: it must be above 0, and Linux uses 253 to 255 itself."])
             for table in (0, 254)
@@ -106,7 +106,6 @@ def test_without_link_facts_only_the_format_of_the_own_address_is_validated() ->
                 " digits and ._/#-, and must not begin with AWS/."
             ],
         ),
-        ({"interval": 4}, ["monitoring_interval is 4: it must be 5 seconds or more."]),
     ],
 )
 def test_monitoring(changed: dict[str, Any], said: list[str]) -> None:
@@ -192,20 +191,10 @@ FENCED = {"fencing": "aws", "fencing_delay": 5, "fencing_timeout": 120, "endpoin
 @pytest.mark.parametrize(
     ("name", "good", "bad", "more"),
     [
-        ("token", [200], [199], {"knet_ping": {"interval": 200, "timeout": 400}}),
         ("token", [1000], [999], {}),
         ("token", [1000], [999], {"knet_ping": {"interval": 200}}),
         ("token", [1000], [999], {"knet_ping": {"timeout": 400}}),
-        ("consensus", [0, 200], [1, 199], {}),
-        ("check_interval", [0, 10, 86400], [9, 86401], {}),
-        ("stickiness", [1], [0], {}),
-        ("device_index", [1, 31], [0, 32], {}),
-        ("detach_grace", [0, 600], [-1, 601], {}),
-        ("holddown", [0, 3600], [-1, 3601], {}),
-        ("path_targets", [["example.com:443"]], [["example.com"]], {}),
-        ("knet_ping", [{"interval": 200, "timeout": 400}], [{"interval": 199}, {"interval": 200, "timeout": 399}], {}),
-        ("fencing_delay", [3, 60], [2, 61], FENCED),
-        ("fencing_timeout", [60, 3600], [59, 3601], FENCED),
+        ("knet_ping", [{"interval": 200, "timeout": 400}], [{"interval": 200, "timeout": 399}], {}),
         ("wait_for_all", [True], [False], FENCED),
         ("endpoint", [""], ["https://ec2.example.com"], FENCED),
     ],
@@ -221,14 +210,11 @@ def test_a_clusters_setting_at_its_limits(name: str, good: list[Any], bad: list[
 
 
 def test_one_mistake_hides_no_other() -> None:
-    timers = {"consensus": 1, "knet_ping": {"interval": 100, "timeout": 100}, "check_interval": 1}
-    fencing = {"endpoint": "x", "wait_for_all": False, "fencing_delay": 1, "fencing_timeout": 1}
-    given = {**CLUSTER_ALONE, **FENCED, **timers, **fencing, "path_targets": ["a", "b"], "name": "$"}
-    said = check_cluster(given, "nat-a", {})
-    assert len(said) == 10
-    assert "cluster_path_targets: each must be NAME:PORT, and a, b is not." in said
+    timers = {"knet_ping": {"interval": 200, "timeout": 200}}
+    given = {**CLUSTER_ALONE, **FENCED, **timers, "endpoint": "x", "wait_for_all": False, "name": "$"}
+    assert len(check_cluster(given, "nat-a", {})) == 4
     wrong = {"webhook": "x", "topic_arn": "x", "cloudwatch_namespace": "AWS/x", "region": "", "interval": 1}
-    assert len(check_monitoring(wrong, "nat-a", FACTS)) == 5
+    assert len(check_monitoring(wrong, "nat-a", FACTS)) == 4
     assert len(check_router({**ROUTER, "eni_mac": "06:00", "client_cidrs": []}, "nat-a", FACTS)) == 2
     nodes = [{**NODES[0], "second_address": "10.0.9.4"}, NODES[1]]
     assert len([*filter(None, _nodes({**CLUSTER, **FENCED, "nodes": nodes}, "nat-a", ["10.0.1.4"]))]) == 3
@@ -252,7 +238,14 @@ def test_one_mistake_hides_no_other() -> None:
 def test_a_cluster_of_two(first: dict[str, str], second: dict[str, str] | None, said: str) -> None:
     changes = [each for each in (first, second) if each is not None]
     nodes = [{**NODES[at], "instance_id": f"i-0000000{at + 1}", **each} for at, each in enumerate(changes)]
-    given = {**CLUSTER_ALONE, **CLUSTER, **FENCED, "nodes": nodes, "name": "nat", "eni_id": "eni-1", "eni_mac": ""}
+    given = {
+        **CLUSTER_ALONE,
+        **CLUSTER,
+        **FENCED,
+        "nodes": nodes,
+        "name": "nat",
+    }
+    given |= {"eni_id": "eni-00000001", "eni_mac": "06:00:00:00:00:01", "services": []}
     assert check_cluster(given, "nat-a", {}) == ["cluster_region is missing."]
     found = check_cluster({**given, "region": "eu-west-1"}, "nat-a", {"all_ipv4_addresses": ["10.0.1.4", "10.0.9.4"]})
     assert [said in each for each in found] == [True] * bool(said), found
