@@ -48,6 +48,7 @@ COMMANDS: dict[str, tuple[str, Callable[[ModuleType], int]]] = {
     # Run by systemd units and the package manager.
     "alone": ("lifecycle.lone_start", _without_arguments),
     "attach": ("lifecycle.attach", _without_arguments),
+    "cloud-init": ("lifecycle.cloud_init", _without_arguments),
     "cloudwatch": ("cli.cloudwatch", _with_arguments),
     "deliver": ("events.delivery", lambda module: module.deliver()),
     "egress-daemon": ("egress.daemon", _without_arguments),

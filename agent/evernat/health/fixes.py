@@ -11,7 +11,15 @@ TERRAFORM: the Terraform module.
 
 from __future__ import annotations
 
-from _evernat_core.fix_phrases import FINISH_BYPASS, RETRY_FAST_PATH, SITE_DEPLOY, SIZING_GUIDE, TEST_EVENTS
+from _evernat_core.fix_phrases import (
+    CLEAR_CLOUD_INIT,
+    FINISH_BYPASS,
+    READ_CLOUD_INIT_LOG,
+    RETRY_FAST_PATH,
+    SITE_DEPLOY,
+    SIZING_GUIDE,
+    TEST_EVENTS,
+)
 from evernat.events import diagnosis
 from evernat.state.managed import CONFIGURE, SITE, TERRAFORM
 from evernat.state.subnets import ACCEPTED_FILE
@@ -49,6 +57,7 @@ BY_KIND = {
         "updates": f"{RUN_UPGRADE}, which installs them with one switchover",
         "reboot": f"{RUN_UPGRADE}, which reboots the nodes one at a time",
         "fast-path": f"{RUN_UPGRADE} {RETRY_FAST_PATH}",
+        "cloud-init": f"{READ_CLOUD_INIT_LOG}; correct the user data for new instances; {CLEAR_CLOUD_INIT}",
     },
     TERRAFORM: {
         "cut-off": TERRAFORM_APPLY,
@@ -67,6 +76,10 @@ BY_KIND = {
         "updates": f"{SET_WINDOW}; or {RUN_UPGRADE}, which installs them with one switchover. {INVENTORY}",
         "reboot": f"{SET_WINDOW}; or {RUN_UPGRADE}. {INVENTORY}",
         "fast-path": "set a newer image_id, then run terraform apply: each new instance retries the fast path",
+        "cloud-init": (
+            f"{READ_CLOUD_INIT_LOG}; correct cloud_init and run terraform apply, which replaces the instances;"
+            f" or {CLEAR_CLOUD_INIT}"
+        ),
     },
 }
 # For a change in AWS to a resource that the tool does not manage, such as a network ACL.

@@ -25,6 +25,7 @@ from evernat.health import (
     reports,
     stale_settings,
     unready,
+    user_data,
 )
 from evernat.health.catalog import (
     BYPASS,
@@ -103,7 +104,7 @@ def find(snapshot: Snapshot) -> list[Trouble]:
     known += alarms.find(snapshot)
     for trouble in (*_missing_daemons(snapshot), *_local_troubles(snapshot), *known, *_rollout_troubles(snapshot)):
         found.setdefault((trouble.kind, trouble.host), trouble)
-    for trouble in _unready(snapshot, list(found.values())):
+    for trouble in (*_unready(snapshot, list(found.values())), *user_data.find(snapshot)):
         found[trouble.kind, trouble.host] = trouble
     if pair and (UNSERVED, "") in found:
         others = [trouble for trouble in found.values() if trouble.kind != UNSERVED]

@@ -19,3 +19,5 @@ SIZING_GUIDE = "docs/planning.md#instance-sizing"
 ALLOW_PEER_TRAFFIC = (
     "allow UDP 5405, {ports} and 4789 and ICMP echo between the nodes, and echo to the floating ENI's address"
 )
+READ_CLOUD_INIT_LOG = "see /var/log/cloud-init-output.log on {host}"
+CLEAR_CLOUD_INIT = "complete the failed steps on {host}, then run rm /var/lib/cloud/instance/evernat-failed there"

@@ -209,6 +209,10 @@ KINDS = {
         WARNING, READY, LASTING, (),
         "let that node download from S3; it retries every five minutes",
     ),
+    "cloud-init": Kind(
+        WARNING, READY, LASTING, (),
+        f"{phrases.READ_CLOUD_INIT_LOG}; correct provision_user_data for new instances; {phrases.CLEAR_CLOUD_INIT}",
+    ),
     "fast-path": Kind(WARNING, READY, LASTING, (MEASURE,), f"{phrases.SITE_UPGRADE} {phrases.RETRY_FAST_PATH}"),
     "repairs": Kind(
         WARNING, READY, LASTING, (MEASURE, VERIFY),

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 
@@ -19,7 +20,14 @@ SETTINGS = {
     "monitoring_webhook": "https://hooks.example.com/nat",
     "monitoring_webhook_token": TOKEN,
 }
-CLOUD_INIT = "#cloud-config\nwrite_files:\n  - {path: /etc/from-the-user, content: hello}\nruncmd: [touch /etc/ran]\n"
+SECRET = "a-vendors-key"
+# The last command fails, which must block none of the operations that follow.
+CLOUD_INIT = f"""#cloud-config
+write_files:
+  - {{path: /etc/from-the-user, content: hello}}
+runcmd: [touch /etc/ran, install-agent {SECRET}]
+"""
+FAILED = "cloud-init has failed in scripts_user"
 
 
 @pytest.fixture(scope="module")
@@ -80,9 +88,21 @@ def test_new_launch_inputs_replace_the_standby_first_with_one_switchover(cluster
         assert cluster.run(instance, "cat", "/etc/from-the-user", "/etc/ran") == "hello"
 
 
+def test_the_failed_cloud_init_is_a_warning_in_the_bucket(cluster):
+    def is_reported():
+        return all(f"{name}: {FAILED}" in " ".join(each["problems"]) for name, each in cluster.reports().items())
+
+    cluster.wait_until("both instances report the failure", is_reported)
+    assert SECRET not in json.dumps(cluster.reports())
+    bucket = cluster.lab.client("s3").list_buckets()["Buckets"][0]["Name"]
+    shown = cluster.tofu.shell(f"python3 ../terraform/show_status.py {bucket} # needs aws ", codes=(1,))
+    assert shown.count(FAILED) == 2
+
+
 def test_the_playbooks_work_from_the_output(cluster, clients):
     cluster.install()
-    assert cluster.playbook("verify").changed == 0
+    verified = cluster.playbook("verify")
+    assert (verified.changed, FAILED in " ".join(verified.output.split())) == (0, True)
     standby = cluster.standby
     cluster.playbook("switchover")
     assert cluster.holder == standby
@@ -91,6 +111,13 @@ def test_the_playbooks_work_from_the_output(cluster, clients):
     assert boots.isdisjoint(cluster.boot_id(instance) for instance in cluster.lab.pair())
     assert dead_connections(clients.stop()) == {}
     cluster.run_stop_trial()
+
+
+def test_the_failed_cloud_init_has_survived_the_reboots_and_its_fix_clears_it(cluster):
+    for name, instance in cluster.instances().items():
+        [fix] = [each["remedy"] for each in cluster.status(name)["troubles"] if each["kind"] == "cloud-init"]
+        cluster.run(instance, *re.findall(r"run (rm \S+)", fix)[0].split())
+        assert "cloud-init" not in [each["kind"] for each in cluster.status(name)["troubles"]]
 
 
 def test_one_instance_restores_the_nat_when_both_are_gone(cluster):

@@ -100,6 +100,7 @@ def keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> No
         "evernat.state.path_failure.RECORD_FILES", (f"{tmp_path}/failed-{{}}", f"{tmp_path}/{{}}.failed")
     )
     monkeypatch.setattr("evernat.state.path_failure.INSTANCE_ID_FILE", f"{tmp_path}/instance-id")
+    monkeypatch.setattr("evernat.state.cloud_init.INSTANCE_DIR", f"{tmp_path}/instance")
     monkeypatch.setattr(moves, "HISTORY_FILE", f"{tmp_path}/moves")
     monkeypatch.setattr(api_errors, "COUNTS_FILE", f"{tmp_path}/errors")
     monkeypatch.setattr(port_failures, "STATE_FILE", f"{tmp_path}/port-failures")

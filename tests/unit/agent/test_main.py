@@ -28,6 +28,7 @@ COMMANDS = ("cloudwatch", "egress", "events", "move", "top", "trace", "updates")
         ("look", "cli.collect", "main", (MORE,)),
         ("measure", "cli.measure.command", "main", (MORE,)),
         ("alone", "lifecycle.lone_start", "main", ()),
+        ("cloud-init", "lifecycle.cloud_init", "main", ()),
         ("group", "lifecycle.autoscaling", "main", (MORE,)),
         ("policy", "lifecycle.policy_rc", "main", (MORE,)),
         ("egress-daemon", "egress.daemon", "main", ()),

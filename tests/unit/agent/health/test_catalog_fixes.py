@@ -132,6 +132,7 @@ def all_wrong(found: Snapshot) -> None:
     found.patch_settings = patching.Settings(Window(0, 3600), "needed", 600, since=1)
     found.patch_progress = patching.Progress(turn="nat-b" if found.here else "", last_result=patching.FAILED)
     found.patch_progress = found.patch_progress._replace(source_error="no Release file")
+    found.cloud_init_failures = ["scripts_user"]
     found.end_of_support = ("Debian 11", "2026-08-31")
     if found.tool == managed.TERRAFORM:
         found.terraform = terraform.State({"checked": 0, "failed": {"host": "nat-b", "reason": "a bad value"}})
