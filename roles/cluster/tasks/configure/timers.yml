@@ -1,9 +1,9 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Install or remove the optional timers: those of the maintenance window and of Session Manager. Imported by setup.yml.
-# Both work in the background, so their failure cannot fail a deployment. The SSM Agent stays installed if the setting is turned off.
-- name: Set up the maintenance window and Session Manager
+# Install or remove the optional timers of the maintenance window and Session Manager, and record cloud-init's errors. Imported by setup.yml.
+# These units work in the background, so their failure cannot fail a deployment. The SSM Agent stays installed if the setting is turned off.
+- name: Set up the maintenance window, Session Manager and the check of cloud-init
   evernat.aws.host_state:
     files:
       # Read by agent/evernat/state/patching.py.
@@ -30,12 +30,17 @@
       - path: /etc/systemd/system/evernat-session-manager.timer
         content: "{{ lookup('ansible.builtin.template', 'session-manager.timer.j2') }}"
         state: "{{ 'file' if __cluster_wanted.session_manager else 'absent' }}"
+      - path: /etc/systemd/system/evernat-cloud-init.service
+        content: "{{ lookup('ansible.builtin.file', role_path ~ '/files/evernat-cloud-init.service', rstrip=false) }}"
+      - path: /etc/systemd/system/evernat-cloud-init.path
+        content: "{{ lookup('ansible.builtin.file', role_path ~ '/files/evernat-cloud-init.path', rstrip=false) }}"
       # A later window would restore the last result from Pacemaker's copy. If Pacemaker does not run, there is no copy.
       - path: /var/lib/evernat/patching.json
         state: absent
         then: sh -c 'timeout 30 attrd_updater --name evernat-patching --private --delete || true'
         when: "{{ not __cluster_has_window }}"
     services:
+      - name: evernat-cloud-init.path
       - name: evernat-patch.timer
         started: "{{ __cluster_has_window }}"
         if_exists: "{{ '/' if __cluster_has_window else '/etc/systemd/system/evernat-patch.timer' }}"

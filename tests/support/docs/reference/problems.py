@@ -31,10 +31,12 @@ PLACEHOLDERS = {
     "ports": "3780",
     "key": "",
 }
-PROGRAM = r"(?:ansible-playbook|crm_\w+|evernat(?:-router)?|journalctl|systemctl|terraform)"
-PROSE = r"(?:on|to|with|shows|lists|if)\b"  # words that end a command
+PROGRAM = r"(?:ansible-playbook|crm_\w+|evernat(?:-router)?|journalctl|rm|systemctl|terraform)"
+PROSE = r"(?:on|to|with|shows|lists|if|there)\b"  # words that end a command
 # A command with its arguments, or the name of a setting or another identifier.
-CODE = re.compile(rf"\b{PROGRAM}(?: (?!{PROSE})[^\s,;:]*[^\s,;:.])+|\b[a-z]+(?:_[a-z]+)+\b|/etc/\w+|\w+:[A-Z]\w+")
+CODE = re.compile(
+    rf"\b{PROGRAM}(?: (?!{PROSE})[^\s,;:]*[^\s,;:.])+|\b[a-z]+(?:_[a-z]+)+\b|/etc/\w+|/var/log/\S+|\w+:[A-Z]\w+"
+)
 
 
 def overview() -> str:
