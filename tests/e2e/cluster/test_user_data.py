@@ -55,7 +55,7 @@ def test_a_failure_is_reported_after_a_reboot_until_it_is_cleared(pair: PairUnde
     assert (problem["level"], FAILED in problem["text"]) == ("warning", True)
     assert re.search(r'kind="cloud-init",level="warning"} 1', pair.run(instance, "evernat", "metrics"))
     assert FAILED in " ".join(pair.playbook("verify").output.split())
-    pair.playbook("switchover")
+    pair.playbook("switchover", "-e", f"switchover_from={pair.name(pair.holder)}")
     assert pair.holder == instance
 
     [command] = re.findall(r"run (rm \S+)", problem["remedy"])
