@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from lab.benchmark.growth import lookups, plans, router, top
+from lab.benchmark.growth import lookups, plans, playbooks, router, top, trial, updates
 from lab.benchmark.growth.rows import Row
 from lab.benchmark.results import median, names_of, p95
 
@@ -23,13 +23,19 @@ CASES: dict[str, Callable[[argparse.Namespace, Path], Iterator[Row]]] = {
     "router": router.measure,
     "check-plan": plans.measure,
     "lookups": lookups.measure,
+    "playbooks": playbooks.measure,
+    "trial": trial.measure,
+    "updates": updates.measure,
 }
+DEFAULT_CASES = "top,router,check-plan,lookups"  # those with a goal
 HEADER = "| Interface | Input | CPU time: median, p95 | Peak memory: median, p95 | n |\n|---|---|---|---|---|"
 
 
 def add_options(parser: argparse.ArgumentParser) -> None:
     parser.set_defaults(runs=3)
-    parser.add_argument("--cases", type=names_of(CASES), default=tuple(CASES), help=f"default: {','.join(CASES)}")
+    parser.add_argument(
+        "--cases", type=names_of(CASES), default=DEFAULT_CASES, help=f"any of {', '.join(CASES)}; default: %(default)s"
+    )
 
 
 def run(options: argparse.Namespace) -> dict[str, Any]:

@@ -57,11 +57,16 @@ def timed(*argv: str | Path, within: Sequence[str | Path] = (), stdin: Path | No
     return Sample(user + system, kibibytes / 1024)
 
 
-def render(folder: Path, playbook: Path, inventory: Mapping[str, Any], variables: Mapping[str, Any]) -> None:
-    """Run a playbook that renders a role's templates into `folder`, which it gets as `out`."""
+def link_collection(folder: Path) -> None:
+    """Make the checkout available as a collection in `folder`."""
     collections = folder / "ansible_collections/evernat"
     collections.mkdir(parents=True)
     (collections / "aws").symlink_to(ROOT)
+
+
+def render(folder: Path, playbook: Path, inventory: Mapping[str, Any], variables: Mapping[str, Any]) -> None:
+    """Run a playbook that renders a role's templates into `folder`, which it gets as `out`."""
+    link_collection(folder)
     (folder / "hosts.json").write_text(json.dumps(inventory))
     paths = {"out": folder, "roles_folder": ROOT / "roles", "ansible_python_interpreter": sys.executable}
     extra = json.dumps({**paths, **variables}, default=str)

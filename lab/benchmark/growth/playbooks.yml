@@ -1,0 +1,12 @@
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The part of evernat.aws.site that needs no node.
+- name: Create the AWS resources
+  hosts: localhost
+  gather_facts: false
+  tasks:
+    - name: Create the AWS resources
+      ansible.builtin.import_role:
+        name: evernat.aws.provision
+        rolespec_validate: false
