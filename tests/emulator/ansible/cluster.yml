@@ -7,6 +7,12 @@
   connection: local
   gather_facts: false
   tasks:
+    - name: Check the settings, as the role does before it includes a step
+      ansible.builtin.include_role:
+        name: evernat.aws.cluster
+        tasks_from: check_settings
+      when: entry is match('configure/')
+
     - name: Run it
       ansible.builtin.include_role:
         name: evernat.aws.cluster
