@@ -69,8 +69,8 @@ resource "terraform_data" "inputs" {
       error_message = "settings has ${join(", ", local.reserved_settings)}, which the module derives from its other inputs. Remove that from settings."
     }
     precondition {
-      condition     = local.setting.router_sync_port == null || can(parseint(tostring(local.setting.router_sync_port), 10))
-      error_message = "settings.router_sync_port must be a port number, such as 3780."
+      condition     = var.hand_over || length(local.aws_setting_problems) == 0
+      error_message = join("\n", local.aws_setting_problems)
     }
     precondition {
       condition     = local.setting.cluster_fencing != "aws"

@@ -5,9 +5,6 @@
 # tests/emulator/terraform/test_parity.py compares its policy with the one that the Ansible playbook `site` creates.
 
 locals {
-  # The roles trim these settings, because a value from file() ends with a newline.
-  trimmed = { for name in ["monitoring_topic_arn", "monitoring_cloudwatch_namespace"] : name => try(trimspace(local.setting[name]), "") }
-
   # Adds the leading and trailing slash. "////" is a regular expression that matches two slashes.
   iam_path = replace("/${trim(var.iam_path, "/")}/", "////", "/")
 
@@ -23,13 +20,12 @@ locals {
 
   # Elastic IP failover moves Elastic IPs and routes. With a floating ENI, a failover moves only that ENI.
   # There, the instances may change Elastic IPs and routes only if the setting cluster_repair_drift lets them undo
-  # outside changes to these, or for var.take_over. `repairs` is that setting as a string.
+  # outside changes to these, or for var.take_over.
   # var.hand_over withdraws both permissions, so that no failover or repair takes anything back from the successor.
-  repairs            = try(tostring(local.setting.cluster_repair_drift), join(",", local.setting.cluster_repair_drift), "")
-  repairs_attributes = can(regex("source_dest_check|delete_on_termination", local.repairs))
+  repairs_attributes = local.repairs.source_dest_check || local.repairs.delete_on_termination
   has_eip_failover   = !var.hand_over && !local.has_floating_eni
-  moves_addresses    = !var.hand_over && (!local.has_floating_eni || var.take_over || can(regex("elastic_ip", local.repairs)))
-  moves_routes       = !var.hand_over && (!local.has_floating_eni || var.take_over || can(regex("route", local.repairs)))
+  moves_addresses    = !var.hand_over && (!local.has_floating_eni || var.take_over || local.repairs.elastic_ip)
+  moves_routes       = !var.hand_over && (!local.has_floating_eni || var.take_over || local.repairs.route)
 
   interface_actions = concat(
     ["ec2:AttachNetworkInterface"],
@@ -99,13 +95,13 @@ locals {
     {
       Sid      = "PublishEvents"
       Action   = ["sns:Publish"]
-      Resource = compact([local.trimmed.monitoring_topic_arn])
+      Resource = compact([local.topic_arn])
     },
     {
       Sid       = "PublishMetrics"
       Action    = ["cloudwatch:PutMetricData"]
-      Resource  = [for namespace in compact([local.trimmed.monitoring_cloudwatch_namespace]) : "*"]
-      Condition = { StringEquals = { "cloudwatch:namespace" = local.trimmed.monitoring_cloudwatch_namespace } }
+      Resource  = [for namespace in compact([local.cloudwatch_namespace]) : "*"]
+      Condition = { StringEquals = { "cloudwatch:namespace" = local.cloudwatch_namespace } }
     },
     {
       Sid       = "PublishHealth"
@@ -120,7 +116,7 @@ locals {
         "ssm:UpdateInstanceInformation", "ssmmessages:CreateControlChannel", "ssmmessages:CreateDataChannel",
         "ssmmessages:OpenControlChannel", "ssmmessages:OpenDataChannel",
       ]
-      Resource = can(regex("^(?i)(true|yes|on|y|t|1)$", trimspace(local.setting.cluster_session_manager))) ? ["*"] : []
+      Resource = local.has_session_manager ? ["*"] : []
     },
     { Sid = "ListTheBucket", Action = ["s3:ListBucket"], Resource = [aws_s3_bucket.pair.arn] },
     { Sid = "ReadTheBucket", Action = ["s3:GetObject", "s3:GetObjectVersion"], Resource = ["${aws_s3_bucket.pair.arn}/*"] },

@@ -6,8 +6,7 @@
 
 locals {
   # The port range on which conntrackd replicates connections. Three or more instances form a ring, in which each pair of
-  # neighbors uses its own port. From settings.tf: local.setting has the Ansible variables, and local.options their specifications.
-  sync_port      = try(tonumber(coalesce(local.setting.router_sync_port)), local.options.router_sync_port.default)
+  # neighbors uses its own port.
   last_sync_port = local.sync_port + (length(local.hosts) > 2 ? length(local.hosts) - 1 : 0)
 
   # Traffic between the instances. Echo is ping, and Tunnel is the VXLAN tunnel of Elastic IP failover.
