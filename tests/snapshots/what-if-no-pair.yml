@@ -225,6 +225,9 @@ the user's key pair is there:
 the user's key pair is there, and so is a public key:
   with: {key_name: lab, public_key: ssh-rsa AAAAB3}
 a run that failed has made the key pair:
+  with: {key_name: lab, public_key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGqq1Wv5lZ1mQ8a9m0w0X0m3o8bJ0Zr0n3mV8p2w6c1T}
+  differs: {key-lab: {Tags: {"evernat:pair": nat}}}
+a run that failed has made the key pair from another key:
   with: {key_name: lab, public_key: ssh-rsa AAAAB3}
   differs: {key-lab: {Tags: {"evernat:pair": nat}}}
 the hosts get no key, and the controller has none:

@@ -62,6 +62,24 @@ def test_a_value_is_refused_with_its_name(account: Gateways, name: str, value: A
     assert "\n" not in message
 
 
+@pytest.mark.parametrize(
+    "variables",
+    [
+        {"eni_ip_count": 100000},
+        {"eni_ip_count": 255},
+        {"key_name": "k" * 20000},
+        {"route_table_ids": [f"rtb-{number:017x}" for number in range(3000)]},
+    ],
+    ids=lambda each: f"{each!a:.30}",
+)
+def test_the_message_stays_short(account: Gateways, variables: dict[str, Any]) -> None:
+    account.describe("floating_eni")
+    account.set(eni_ip="10.0.1.20")
+    message = account.refusal(**variables)
+    assert f"provision_{next(iter(variables))}" in message
+    assert len(message) < 5000
+
+
 def test_values_at_the_limits_work(account: Gateways) -> None:
     name = "a+=,.@_-" * 16
     arn = account.iam.create_policy(PolicyName=name, Path="/team/net/", PolicyDocument=POLICY)["Policy"]["Arn"]

@@ -121,3 +121,16 @@ def test_without_tags_none_are_read(account: Gateways) -> None:
     site(account)
     actions = {call.action for call in account.aws.calls.since(mark)}
     assert actions.isdisjoint({"DescribeVolumes", "ListTagsForResource"})
+
+
+def test_a_blank_value_is_empty_text(account: Gateways) -> None:
+    account.set(replace_hosts=True, alarm_topic_arn=TOPIC, tags={"earlier": "None"})
+    account.build("elastic_ip")
+    site(account)
+    account.set(tags={"earlier": None, "later": None})
+    site(account)
+    assert site(account) == []
+    account.moved("bypass", provision_tags={"earlier": None, "later": None, "ticket": None})
+    found = [tags for tags in all_tags(account).values() if "earlier" in tags and "evernat:host" not in tags]
+    assert {(tags["earlier"], tags["later"]) for tags in found} == {("", "")}
+    assert {tags["ticket"] for tags in found if "ticket" in tags} == {""}

@@ -9,7 +9,7 @@ import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils import _misnamed
 
 from lab import ROOT
-from tests.support.plugins.role_variables import judged
+from tests.support.plugins.role_variables import inside, judged, module
 
 PAIR = {
     "provision_name": "nat",
@@ -51,12 +51,26 @@ def test_each_derived_variable_has_its_source():
     assert dict(derived) == _misnamed.SOURCES
 
 
-@pytest.mark.parametrize("typed", ["0123", "1.10", "no", "", "2027-01-01", "12:30"])
+@pytest.mark.parametrize("typed", ["0123", "1.10", "no", "2027-01-01", "12:30"])
 @pytest.mark.parametrize("name", ["provision_tags", "provision_vpc_tags"])
 def test_a_tag_that_yaml_converts_gets_a_warning_until_it_is_quoted(name, typed):
     [warning] = warnings(f"{name}:\n  Note: {typed}")
     assert f"{name}.Note" in warning
     assert warnings(f'{name}:\n  Note: "{typed}"') == []
+
+
+@pytest.mark.parametrize(
+    ("role", "name"), [("provision", "provision_tags"), ("provision", "provision_vpc_tags"), ("trial", "trial_tags")]
+)
+def test_a_blank_tag_is_empty_text(role, name):
+    variables = inside(role, {**PAIR, name: {"Note": None, "team": "net"}})
+    found = module().validate_role(variables, role, (), is_inside=True)
+    assert (found.settings[name.partition("_")[2]], found.warnings) == ({"Note": "", "team": "net"}, [])
+
+
+def test_the_trial_inherits_a_blank_tag_as_empty_text():
+    variables = inside("trial", {**PAIR, "provision_tags": {"Note": None}})
+    assert module().validate_role(variables, "trial", (), is_inside=True).settings["tags"] == {"Note": ""}
 
 
 @pytest.mark.parametrize(
