@@ -31,9 +31,9 @@
         content: "{{ lookup('ansible.builtin.template', 'session-manager.timer.j2') }}"
         state: "{{ 'file' if __cluster_wanted.session_manager else 'absent' }}"
       - path: /etc/systemd/system/evernat-cloud-init.service
-        content: "{{ lookup('ansible.builtin.file', role_path ~ '/files/evernat-cloud-init.service', rstrip=false) }}"
+        content: "{{ lookup('ansible.builtin.template', 'cloud-init.service.j2') }}"
       - path: /etc/systemd/system/evernat-cloud-init.path
-        content: "{{ lookup('ansible.builtin.file', role_path ~ '/files/evernat-cloud-init.path', rstrip=false) }}"
+        content: "{{ lookup('ansible.builtin.template', 'cloud-init.path.j2') }}"
       # A later window would restore the last result from Pacemaker's copy. If Pacemaker does not run, there is no copy.
       - path: /var/lib/evernat/patching.json
         state: absent
