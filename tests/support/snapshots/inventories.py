@@ -14,7 +14,7 @@ PAIR = {
     "provision_name": "nat",
     "provision_region": "eu-west-1",
     "provision_subnet_id": "subnet-public",
-    "provision_route_table_ids": ["rtb-clients"],
+    "provision_route_table_ids": ["rtb-c11e0001"],
     "provision_client_cidrs": ["10.0.2.0/24", "10.0.9.0/24"],
     "provision_eni_ip": "10.0.1.100",
     "provision_admin_cidrs": ["192.0.2.50/32"],

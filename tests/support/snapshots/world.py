@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import base64
-import copy
 import json
 import re
 import sys
@@ -81,7 +80,14 @@ CLIENT = {
     "addresses": ["198.51.100.7"],
     "answers": [[0.0, 2.0, True], [2.0, 4.5, False], [4.5, 10.0, True]],
 }
-TABLES = ["rtb-clients", *(f"rtb-0123456789abcdef{at}" for at in range(3))]  # the last ones are those of ZONES
+# The sample account has names for IDs. The role cluster accepts only what its agents can parse.
+AGENTS_IDS = {
+    "eni-nat": "eni-0000a001",
+    "eipalloc-7": "eipalloc-00000007",
+    "sg-nat": "sg-0000a002",
+    "rtb-clients": PAIR["provision_route_table_ids"][0],
+}
+TABLES = [AGENTS_IDS["rtb-clients"], *(f"rtb-0123456789abcdef{at}" for at in range(3))]  # then those of ZONES
 AGE = {"what": "a changed route", "n": 5, "not_shown": 0, "longest_until_shown_s": 0.3, "longest_old_after_new_s": 0}
 UP_TO_DATE = {"packages": [], "unfinished": [], "restarts": [], "reboot_reasons": [], "shortfall": ""}
 # Module results that are the same in every scene.
@@ -93,7 +99,8 @@ TOLD: dict[str, dict[str, Any]] = {
     "pause": {"user_input": "yes"},
     "ec2_vpc_route_table_info": {
         "route_tables": [
-            *({"id": each, "associations": [{"subnet_id": each.replace("rtb", "subnet")}]} for each in TABLES),
+            {"id": TABLES[0], "associations": [{"subnet_id": "subnet-clients"}]},
+            *({"id": each, "associations": [{"subnet_id": each.replace("rtb", "subnet")}]} for each in TABLES[1:]),
             {"id": TABLES[-1], "associations": [{"subnet_id": "subnet-chosen"}]},
         ]
     },
@@ -219,7 +226,7 @@ class Scene:
             self.is_made = self.is_made or not self.is_new or executed is not None
             if self.migrates:
                 return build_pair(wanted, before_cutover())
-            return build_pair(wanted, in_aws(has_routes=not self.is_new) if self.is_made else copy.deepcopy(PLACE))
+            return build_pair(wanted, in_aws(has_routes=not self.is_new) if self.is_made else _with_agents_ids(PLACE))
 
         def remove(options: Mapping[str, Any], apis: Any, is_check: bool, _report: Any) -> dict[str, Any]:
             place = {key: value for key, value in options.get("place", {}).items() if value}
@@ -341,9 +348,16 @@ def _as_module_tells(holder: str) -> dict[str, Any]:
     }
 
 
+def _with_agents_ids(account: Mapping[str, Any]) -> dict[str, Any]:
+    text = json.dumps(account)
+    for name, valid_id in AGENTS_IDS.items():
+        text = text.replace(f'"{name}"', f'"{valid_id}"')
+    return json.loads(text)
+
+
 def in_aws(has_routes: bool = True, name: str = "nat") -> dict[str, Any]:
     """The whole pair, with the clients' routes or without."""
-    found = json.loads(re.sub(r'(?<=["/])nat\b', name, json.dumps({**PLACE, **MADE})))
+    found = json.loads(re.sub(r'(?<=["/])nat\b', name, json.dumps(_with_agents_ids({**PLACE, **MADE}))))
     found["interfaces"][0]["MacAddress"] = MAC
     found["tables"][1]["Routes"] *= has_routes
     for host in found["instances"]:
