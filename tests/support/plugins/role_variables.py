@@ -46,4 +46,4 @@ def judged(given: Mapping[str, Any], host: str = "localhost") -> role_settings.V
     """Validate a user's variables as `site` does without AWS."""
     variables = inside("provision", given, host)
     validated = module().pair_settings(variables)
-    return validated._replace(problems=[*validated.problems, *module().exposures(variables)])
+    return validated._replace(problems=[*validated.problems, *module().deployment_problems(variables)])

@@ -116,7 +116,7 @@ def range_problems(name: str, value: int) -> list[str]:
 def test_a_deployment_is_refused_in_a_short_message(name: str, value: Any, others: dict[str, Any]) -> None:
     (problem,) = judged({**PAIR, **others, name: value}).problems
     assert problem.startswith(name)
-    assert len(problem) < 400
+    assert len(role_settings.failure([problem])["msg"]) < 1000
 
 
 @pytest.mark.parametrize(("name", "value", "others"), ACCEPTED, ids=str)
@@ -140,7 +140,9 @@ def test_commands_that_deploy_nothing_accept_it(name: str, value: Any, others: d
 
 
 def test_an_instance_of_a_terraform_cluster_refuses_it_too() -> None:
-    (problem,) = module().exposures({"cluster_managed_by": "terraform", "cluster_endpoint": "ec2.example.com"})
+    (problem,) = module().deployment_problems(
+        {"cluster_managed_by": "terraform", "cluster_endpoint": "ec2.example.com"}
+    )
     assert problem.startswith("cluster_endpoint")
 
 
