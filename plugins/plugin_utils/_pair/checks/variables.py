@@ -22,7 +22,6 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import aw
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_absent
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
-from ansible_collections.evernat.aws.plugins.plugin_utils._typos import additional_problems
 
 Settings = Mapping[str, Any]
 MAX_HOSTS = 8
@@ -97,7 +96,6 @@ def problems(wanted: Settings, asks_controller: bool = False) -> list[str]:
     asks_controller: the caller detects the control node's public IP, so provision_admin_cidrs may be empty.
     """
     found = [*identity_problems(wanted), *value_problems(wanted), *open_ports.problems(wanted)]
-    found += additional_problems(found, aws_limits.problems(wanted))
     if not (wanted["network"] or any(host.get("route_table_ids") for host in wanted["hosts"])):
         found += _check_required(wanted)
     if not wanted["admin_cidrs"] and not asks_controller:
