@@ -171,7 +171,7 @@ PLACE: dict[str, Any] = {
         for day, architecture in (("2026-10-01", "x86_64"), ("2026-11-01", "x86_64"), ("2026-12-01", "arm64"))
     ],
     "placement_groups": [],
-    "keys": [{"KeyName": "me"}],
+    "keys": [{"KeyName": "me", "KeyPairId": "key-me"}],
     "vpcs": FOUND["vpcs"],
     "subnets": [
         {**each, "AvailabilityZone": "eu-west-1a", "AvailableIpAddressCount": 250} for each in FOUND["subnets"]
