@@ -32,6 +32,8 @@ SETTINGS = OPTIONS.keys() - SECRETS
 DERIVED = "variables"
 # The plugins' names for the result of RoleSettings.convert(), and for derived variables.
 CONVERTED = ("given", "derived", f"host['{DERIVED}']")
+# Parts of the validation, to which role_settings passes converted values under their full names.
+VALIDATORS = ("_setting_ranges.py", "_unusable_values.py")
 
 
 def raw_reads(template: str) -> set[str]:
@@ -80,7 +82,7 @@ def test_templates_tasks_and_playbooks_read_no_raw_setting() -> None:
 
 
 def test_plugins_read_no_raw_setting() -> None:
-    paths = [*ROOT.glob("plugins/**/*.py")]
+    paths = [path for path in ROOT.glob("plugins/**/*.py") if path.name not in VALIDATORS]
     assert len(paths) > 100
     assert {f"{path.relative_to(ROOT)}: {name}" for path in paths for name in raw_lookups(path.read_text())} == set()
 
