@@ -113,6 +113,23 @@ def test_a_tag_that_only_a_volume_lacks_is_restored(account: Gateways) -> None:
     assert all_tags(account)[volume]["team"] == "net"
 
 
+@pytest.mark.slow
+def test_they_reach_an_instance_that_is_relaunched_from_the_old_template(account: Gateways) -> None:
+    account.set(replace_hosts=True)
+    account.build("floating_eni")
+    site(account)
+    lost = [instance(account, "nat-b")]
+    account.scaling.suspend_processes(AutoScalingGroupName="nat-b", ScalingProcesses=["Launch"])
+    account.ec2.terminate_instances(InstanceIds=lost)
+    waiter = account.ec2.get_waiter("instance_terminated")
+    waiter.wait(InstanceIds=lost, WaiterConfig={"Delay": 0.1, "MaxAttempts": 300})
+    account.set(tags={"team": "net"})
+    site(account)
+    running = [each.id for each in account.aws.snapshot().instances.values() if each.state == "running"]
+    assert [all_tags(account)[each].get("team") for each in running] == ["net", "net"]
+    assert site(account) == []
+
+
 def test_without_tags_none_are_read(account: Gateways) -> None:
     account.set(alarm_topic_arn=TOPIC)
     account.build("elastic_ip")
