@@ -12,6 +12,7 @@ The exit code is 0 if the plan is safe, 1 if it is not, and 2 for bad input. doc
 from __future__ import annotations
 
 import argparse
+import gc
 import ipaddress
 import json
 import re
@@ -157,4 +158,5 @@ def main() -> int:
 
 
 if __name__ == "__main__":
+    gc.disable()  # the plan stays in use until the end, and searching it for cycles takes a third of the time
     sys.exit(main())

@@ -25,7 +25,7 @@ USES_AMAZON=(tests/emulator/ansible/test_lifecycle.py tests/emulator/ansible/tes
 OLDEST_BUNDLE=14.0.0
 UNITS_OF_TARGET=(tests/unit/plugins/modules/ tests/unit/plugins/module_utils/)
 SANITY_TESTS=(tests/unit tests/sanity tests/config.yml)
-UNIT_TESTS=("${SANITY_TESTS[@]}" tests/__init__.py tests/conftest.py tests/support lab/__init__.py tools)
+UNIT_TESTS=("${SANITY_TESTS[@]}" tests/__init__.py tests/conftest.py tests/support lab/__init__.py lab/benchmark/{__init__,growth/__init__,growth/large_plan}.py tools)
 
 # make_tree [PATH...]: copy the shipped files and each PATH into a temporary collection tree.
 make_tree() {

@@ -20,8 +20,7 @@ class Cluster:
 
     def resources(self, kind: str, *names: str) -> list[Change]:
         """Return the resources of a type with one of these names, or with any name."""
-        own = (each for each in self._plan.of_type(kind) if each.module == self.module)
-        return [each for each in own if each.name in names or not names]
+        return [each for each in self._plan.in_module(self.module, kind) if each.name in names or not names]
 
     @property
     def remains(self) -> bool:
@@ -103,7 +102,7 @@ def clusters(plan: Plan) -> list[Cluster]:
 
 
 def is_of_cluster(plan: Plan, change: Change) -> bool:
-    return any(each.module == change.module for each in clusters(plan))
+    return any(each.name == "pair" for each in plan.in_module(change.module, "aws_s3_bucket"))
 
 
 def released_addresses(plan: Plan) -> list[Change]:

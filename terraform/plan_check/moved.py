@@ -6,7 +6,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from _evernat_core import dependents
 from plan_check import state_tables
 from plan_check.clusters import is_of_cluster, released_addresses
 from plan_check.plan import Change, Plan, route_key
@@ -28,8 +27,7 @@ def _moves(plan: Plan) -> Iterator[tuple[Change, Change]]:
     kept = [each for each in released if not is_of_cluster(plan, each)] or released
     yield from zip(kept, (each for each in plan.added("aws_eip") if not is_of_cluster(plan, each)))
 
-    tables = state_tables.current(plan)
-    used = [each for each in plan.deleted("aws_nat_gateway") if dependents.routes_to({each.before["id"]}, tables)]
+    used = [each for each in plan.deleted("aws_nat_gateway") if state_tables.routes_to_gateway(plan, each.before["id"])]
     by_subnet = {each.before["subnet_id"]: each for each in used if each.actions == ["delete"]}
     for gateway in plan.added("aws_nat_gateway"):
         if gateway.after.get("subnet_id") in by_subnet:

@@ -9,6 +9,7 @@ import functools
 import gzip
 import re
 import zlib
+from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
@@ -118,6 +119,17 @@ class Plan:
         if kinds not in self._changes_of:
             self._changes_of[kinds] = [each for each in self.changes if each.type in kinds]
         return self._changes_of[kinds]
+
+    def in_module(self, module: str, kind: str) -> list[Change]:
+        """Return the resources of a type that belong directly to a module."""
+        return self._by_module.get((module, kind), [])
+
+    @functools.cached_property
+    def _by_module(self) -> dict[tuple[str, str], list[Change]]:
+        found = defaultdict(list)
+        for each in self.changes:
+            found[each.module, each.type].append(each)
+        return found
 
     def pending(self) -> list[Change]:
         """Return the resources that `apply` creates, changes or destroys."""

@@ -11,7 +11,6 @@ import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator
 
-from _evernat_core import dependents
 from plan_check import state_tables, steps
 from plan_check.clusters import Cluster, clusters, is_of_cluster, released_addresses
 from plan_check.disruptions import Loss, disruptions
@@ -90,9 +89,8 @@ def _losses(plan: Plan, releasable: Collection[str]) -> Iterator[str]:
 
 def _outages(plan: Plan) -> Iterator[str]:
     """Yield the outages that end with the `apply`. The module `clients` finds those that would last."""
-    tables = state_tables.current(plan)
     for each in plan.deleted("aws_nat_gateway"):
-        routes = dependents.routes_to({each.before["id"]}, tables)
+        routes = state_tables.routes_to_gateway(plan, each.before["id"])
         if interrupted := {*routes} - {*steps.unchanged(plan, routes)}:
             names = " and ".join(sorted({route.table_id for route in interrupted}))
             yield (
@@ -132,8 +130,9 @@ def _missing_wait(plan: Plan, cluster: Cluster) -> Iterator[str]:
 def _removed_tags(plan: Plan, cluster: Cluster) -> Iterator[str]:
     if cluster.hands_over:
         return
+    allocated = cluster.planned_allocation_ids()
     for each in plan.of_type("aws_eip"):
-        if each.after.get("id") not in cluster.planned_allocation_ids() or each.unknown.get("tags") is True:
+        if each.after.get("id") not in allocated or each.unknown.get("tags") is True:
             continue
         removed = {*(each.before.get("tags") or ())} - {*(each.after.get("tags") or ())}
         if names := [name for name in FAILOVER_TAGS if name in removed]:

@@ -91,10 +91,12 @@ def victim(plan: Plan, disruption: Disruption) -> Nat:
     return nat._replace(name=change.address) if loss is Loss.ITSELF else nat
 
 
+@functools.cache
 def handovers(plan: Plan) -> list[Handover]:
+    distinct = dict.fromkeys(each._replace(key=("", "")) for each in plan.reroutings())
     found = [
         Handover(_nat_with(plan, rerouting.source), successor)
-        for rerouting in plan.reroutings()
+        for rerouting in distinct
         for successor in _successors(plan, rerouting)
     ]
     return [each for each in dict.fromkeys(found) if each.source.name != each.successor.name]

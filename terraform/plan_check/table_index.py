@@ -13,6 +13,27 @@ from plan_check.plan import Json
 TARGET_NAMES = ("NatGatewayId", "NetworkInterfaceId", "InstanceId")
 
 
+class VpcTables:
+    """All route tables of a NAT's VPCs, in EC2's format."""
+
+    def __init__(self, tables: list[Json]) -> None:
+        self.all = tables
+        self.cidrs = dependents.vpc_cidrs(tables)
+        self._by_id: dict[str, list[Json]] = defaultdict(list)  # a table's own ID, and those of its subnets
+        self._main = []
+        for table in tables:
+            self._by_id[table["RouteTableId"]].append(table)
+            for each in table.get("Associations") or ():
+                self._by_id[each.get("SubnetId")].append(table)
+                if each.get("Main"):
+                    self._main.append(table)
+
+    def of_nat(self, subnet_id: str, table_id: str) -> Json:
+        """Return the table of a subnet or of a regional gateway, or an empty dictionary if it is unknown."""
+        candidates = self._by_id.get(subnet_id or table_id) or self._main
+        return dependents.table_of_gateway({"SubnetId": subnet_id, "RouteTableId": table_id}, candidates)
+
+
 class TableIndex:
     """Route tables in EC2's format, of any VPCs."""
 
@@ -22,6 +43,9 @@ class TableIndex:
         self._routes: dict[str, list[dependents.Route]] = defaultdict(list)
         for table in tables:
             self._add(table)
+
+    def of_vpcs(self, vpc_ids: Iterable[str]) -> VpcTables:
+        return VpcTables([table for each in sorted(vpc_ids) for table in self.by_vpc[each]])
 
     def routes_to(self, target_ids: Iterable[str]) -> list[dependents.Route]:
         """Return every route to these NAT gateways, ENIs or instances."""
