@@ -41,7 +41,7 @@ resource "terraform_data" "inputs" {
     }
     precondition {
       condition     = length(distinct(local.route_table_ids)) == length(local.route_table_ids)
-      error_message = "The route tables ${jsonencode(local.route_table_ids)} include one twice. A route table has one default route, so name it in one zone only."
+      error_message = "The route tables include one twice: ${replace(jsonencode([for id, uses in { for each in local.route_table_ids : each => each... } : id if length(uses) > 1]), local.long_text, "$1 ... $2")}. A route table has one default route, so name it in one zone only."
     }
     # A participant of a shared VPC cannot see its main route table. Comparing account IDs would need an STS call.
     precondition {
@@ -50,19 +50,19 @@ resource "terraform_data" "inputs" {
     }
     precondition {
       condition     = length(distinct(values(local.external_ip_ids))) == length(local.external_ip_ids)
-      error_message = "The Elastic IPs ${jsonencode(values(local.external_ip_ids))} include one twice. Each zone needs its own."
+      error_message = "The Elastic IPs ${replace(jsonencode(values(local.external_ip_ids)), local.long_text, "$1 ... $2")} include one twice. Each zone needs its own."
     }
     precondition {
-      condition     = alltrue([for cidr in flatten(values(local.cidrs)) : can(cidrnetmask(cidr))])
-      error_message = "ssh_cidrs, client_cidrs and shared_client_cidrs have ${jsonencode(local.given_cidrs)}. Each must be an IPv4 network, such as \"10.0.0.0/16\"."
+      condition     = length(local.bad_cidrs) == 0
+      error_message = "ssh_cidrs, client_cidrs and shared_client_cidrs have ${replace(jsonencode(local.bad_cidrs), local.long_text, "$1 ... $2")}. Each must be an IPv4 network, such as \"10.0.0.0/16\"."
     }
     precondition {
       condition     = length(distinct(local.architectures)) == 1
-      error_message = "instance_types ${jsonencode(var.instance_types)} mixes Arm and x86. An AMI supports one architecture, so choose types of one."
+      error_message = "instance_types ${replace(jsonencode(var.instance_types), local.long_text, "$1 ... $2")} mixes Arm and x86. An AMI supports one architecture, so choose types of one."
     }
     precondition {
       condition     = length(local.unknown_settings) == 0
-      error_message = "settings has unknown names: ${join(", ", local.unknown_settings)}. ${length(local.similar_settings) > 0 ? "Did you mean ${join(" or ", local.similar_settings)}? " : ""}The READMEs of the roles router, cluster and monitoring list all settings."
+      error_message = "settings has unknown names: ${replace(join(", ", local.unknown_settings), local.long_text, "$1 ... $2")}. ${length(local.similar_settings) > 0 ? "Did you mean ${replace(join(" or ", local.similar_settings), local.long_text, "$1 ... $2")}? " : ""}The READMEs of the roles router, cluster and monitoring list all settings."
     }
     precondition {
       condition     = length(local.reserved_settings) == 0
@@ -73,16 +73,16 @@ resource "terraform_data" "inputs" {
       error_message = join("\n", local.aws_setting_problems)
     }
     precondition {
-      condition     = local.setting.cluster_fencing != "aws"
+      condition     = var.hand_over || !can(regex("(?i)^[^a-z]*aws", local.setting.cluster_fencing))
       error_message = "settings.cluster_fencing does not work with this module: Auto Scaling would replace a fenced instance. Remove the setting."
     }
     precondition {
       condition     = local.window == "" || can(regex(local.window_pattern, local.window))
-      error_message = "settings.cluster_maintenance_window is ${jsonencode(local.window)}. Use a weekday and a time in UTC, such as \"Sun 03:00\" or \"Sun 03:00-05:00\"."
+      error_message = "settings.cluster_maintenance_window is ${replace(jsonencode(local.window), local.long_text, "$1 ... $2")}. Use a weekday and a time in UTC, such as \"Sun 03:00\" or \"Sun 03:00-05:00\"."
     }
     precondition {
       condition     = alltrue([for arn in local.alarm_topics : can(regex("^arn:[a-z-]+:sns:${split(":", data.aws_vpc.this.arn)[3]}:[0-9]{12}:[A-Za-z0-9_-]+$", arn))])
-      error_message = "alarm_topic_arns is ${jsonencode(local.alarm_topics)}. Use ARNs of standard SNS topics in the cluster's Region."
+      error_message = "alarm_topic_arns is ${replace(jsonencode(local.alarm_topics), local.long_text, "$1 ... $2")}. Use ARNs of standard SNS topics in the cluster's Region."
     }
     precondition {
       condition     = !contains(local.setting_names, "monitoring_alarm_topic_arn")
@@ -92,13 +92,13 @@ resource "terraform_data" "inputs" {
       condition = length(local.egress_problems) == 0
       error_message = join("\n", [
         for index, problem in local.egress_problems :
-        index < 20 ? "settings.${problem}" : "settings.router_egress has ${length(local.egress_problems) - index} more problems." if index <= 20
+        index < 20 ? "settings.${replace(problem, local.long_text, "$1 ... $2")}" : "settings.router_egress has ${length(local.egress_problems) - index} more problems." if index <= 20
       ])
     }
-    # The next three never stop a hand-over, which may be urgent and leaves the settings as they are.
+    # The checks with var.hand_over never stop a hand-over, which may be urgent and leaves the settings as they are.
     precondition {
       condition     = var.hand_over || length(local.egress_widenings) == 0
-      error_message = join("\n", [for index, problem in local.egress_widenings : "settings.${problem}" if index < 20])
+      error_message = join("\n", [for index, problem in local.egress_widenings : "settings.${replace(problem, local.long_text, "$1 ... $2")}" if index < 20])
     }
     precondition {
       condition     = var.hand_over || local.egress_mode != "enforce" || length(local.unaccepted_routes) == 0
@@ -110,11 +110,47 @@ resource "terraform_data" "inputs" {
     }
     precondition {
       condition     = length(local.conntrack_problems) == 0
-      error_message = join("\n", [for problem in local.conntrack_problems : "settings.${problem}"])
+      error_message = join("\n", [for index, problem in local.conntrack_problems : "settings.${replace(problem, local.long_text, "$1 ... $2")}" if index < 20])
     }
     precondition {
       condition     = length(local.routing_problems) == 0
-      error_message = join("\n", [for problem in local.routing_problems : "settings.${problem}"])
+      error_message = join("\n", [for problem in local.routing_problems : "settings.${replace(problem, local.long_text, "$1 ... $2")}"])
+    }
+    precondition {
+      condition     = var.hand_over || length(local.derived_setting_problems) == 0
+      error_message = join("\n", local.derived_setting_problems)
+    }
+    precondition {
+      condition     = var.hand_over || length(local.tag_problems.given.keys) == 0
+      error_message = join("\n", local.tag_problems.given.keys)
+    }
+    precondition {
+      condition     = var.hand_over || length(local.tag_problems.given.values) == 0
+      error_message = join("\n", local.tag_problems.given.values)
+    }
+    precondition {
+      condition     = var.hand_over || length(flatten(values(local.tag_problems.given))) > 0 || length(flatten(values(local.tag_problems.all))) == 0
+      error_message = join("\n", flatten(values(local.tag_problems.all)))
+    }
+    precondition {
+      condition     = var.hand_over || local.excess_route_tables.shortest <= 0
+      error_message = local.policy_length_errors.shortest
+    }
+    precondition {
+      condition     = var.hand_over || local.excess_route_tables.shortest > 0 || local.excess_route_tables.expected <= 0
+      error_message = local.policy_length_errors.expected
+    }
+    precondition {
+      condition     = var.hand_over || length(local.iam_path) <= local.max_iam_path_length
+      error_message = "iam_path has ${length(local.iam_path)} characters with its slashes, but IAM's limit is ${local.max_iam_path_length}. Use a shorter path."
+    }
+    precondition {
+      condition     = var.hand_over || length(local.bad_policy_arns) == 0
+      error_message = "iam_policy_arns has ${replace(jsonencode(local.bad_policy_arns), local.long_text, "$1 ... $2")}. Use the ARNs of managed policies, such as ${local.policy_arn_example}."
+    }
+    precondition {
+      condition     = var.hand_over || local.iam_boundary == null || local.iam_boundary == "" || can(regex(local.policy_arn_pattern, local.iam_boundary))
+      error_message = "iam_permissions_boundary is ${replace(jsonencode(local.iam_boundary), local.long_text, "$1 ... $2")}. Use the ARN of a managed policy, such as ${local.policy_arn_example}."
     }
     postcondition {
       condition     = length(local.zones) == 0 || self.input == local.topology
@@ -174,7 +210,7 @@ resource "terraform_data" "placement" {
     }
     precondition {
       condition     = length(data.aws_ec2_instance_type_offerings.of_subnet[each.key].instance_types) > 0
-      error_message = "${data.aws_subnet.host[each.key].availability_zone} offers none of the instance_types ${jsonencode(var.instance_types)}. Choose a type that `aws ec2 describe-instance-type-offerings --location-type availability-zone` lists there."
+      error_message = "${data.aws_subnet.host[each.key].availability_zone} offers none of the instance_types ${replace(jsonencode(var.instance_types), local.long_text, "$1 ... $2")}. Choose a type that `aws ec2 describe-instance-type-offerings --location-type availability-zone` lists there."
     }
   }
 }
@@ -187,7 +223,7 @@ resource "terraform_data" "memory" {
     ignore_changes = [input]
     postcondition {
       condition     = alltrue([for type in var.instance_types : contains(self.input, type) if can(regex("[.]nano$|^t1[.]", type))])
-      error_message = "instance_types ${jsonencode(var.instance_types)} includes a type with less than 1 GiB of memory, the minimum for a NAT instance. Choose t4g.micro, t3.micro or a larger type."
+      error_message = "instance_types ${replace(jsonencode(var.instance_types), local.long_text, "$1 ... $2")} includes a type with less than 1 GiB of memory, the minimum for a NAT instance. Choose t4g.micro, t3.micro or a larger type."
     }
   }
 }

@@ -13,11 +13,6 @@ locals {
   role_description = "NAT instances of evernat"
   is_upgraded      = aws_iam_role.hosts.description != local.role_description
 
-  ec2_arn        = "arn:${local.location.partition}:ec2:${local.location.region}:*"
-  interface_arns = values(aws_network_interface.nat)[*].arn
-  address_arns   = [for eip in values(local.elastic_ips) : "${local.ec2_arn}:elastic-ip/${eip.id}"]
-  is_owned       = { StringEquals = { "aws:ResourceTag/evernat:owner" = local.owner } } # IAM condition: resources of this cluster
-
   # Elastic IP failover moves Elastic IPs and routes. With a floating ENI, a failover moves only that ENI.
   # There, the instances may change Elastic IPs and routes only if the setting cluster_repair_drift lets them undo
   # outside changes to these, or for var.take_over.
@@ -35,102 +30,18 @@ locals {
     local.repairs_attributes ? ["ec2:ModifyNetworkInterfaceAttribute"] : [],
   )
 
-  # The policy's statements. A statement without resources is left out.
-  statements = [
-    {
-      Sid = "Describe"
-      Action = [
-        "autoscaling:DescribeAutoScalingGroups", "autoscaling:DescribeAutoScalingInstances", "autoscaling:DescribeScalingActivities",
-        "ec2:DescribeAddresses", "ec2:DescribeInstanceStatus", "ec2:DescribeNetworkAcls", "ec2:DescribeNetworkInterfaces", "ec2:DescribeRouteTables",
-        "ec2:DescribeSecurityGroups", "ec2:DescribeSubnets", "ec2:DescribeVpcBlockPublicAccessExclusions",
-      ]
-      Resource = ["*"]
-    },
-    {
-      Sid      = "FailOver"
-      Action   = local.interface_actions
-      Resource = concat(local.interface_arns, local.moves_addresses ? local.address_arns : [])
-    },
-    {
-      Sid      = "FailOverBetweenOwnInstances"
-      Action   = local.interface_actions
-      Resource = ["${local.ec2_arn}:instance/*"]
-      # Match by instance profile, because instances launched by an earlier version of this module lack the owner tag.
-      Condition = { ArnEquals = { "ec2:InstanceProfile" = aws_iam_instance_profile.hosts.arn } }
-    },
-    {
-      # Without ec2:CreateRoute: a failover must not bring back a route that Terraform has deleted.
-      Sid      = "MoveRoutes"
-      Action   = ["ec2:ReplaceRoute"]
-      Resource = [for id in local.route_table_ids : "${local.ec2_arn}:route-table/${id}" if local.moves_routes]
-    },
-    {
-      Sid       = "RecordTheActiveInstance"
-      Action    = ["ec2:CreateTags"]
-      Resource  = local.has_eip_failover ? local.address_arns : []
-      Condition = { "ForAllValues:StringEquals" = { "aws:TagKeys" = ["evernat:asked", "evernat:serves"] } }
-    },
-    {
-      # The address of a removed zone, or one that is being replaced, is in use until the instances have applied that change.
-      Sid       = "MoveFormerAddresses"
-      Action    = ["ec2:AssociateAddress", "ec2:DisassociateAddress"]
-      Resource  = local.has_eip_failover ? ["${local.ec2_arn}:elastic-ip/*"] : []
-      Condition = local.is_owned
-    },
-    {
-      Sid = "ManageOwnLifecycle"
-      Action = [
-        "autoscaling:CompleteLifecycleAction", "autoscaling:EnterStandby", "autoscaling:ExitStandby",
-        "autoscaling:RecordLifecycleActionHeartbeat", "autoscaling:TerminateInstanceInAutoScalingGroup",
-      ]
-      Resource  = ["arn:${local.location.partition}:autoscaling:${local.location.region}:*:autoScalingGroup:*"]
-      Condition = local.is_owned
-    },
-    {
-      # The instances delete the stacks that a killed `apply` has left (see waits.tf).
-      Sid      = "FindWaitConditions"
-      Action   = ["cloudformation:DeleteStack", "cloudformation:DescribeStackResources"]
-      Resource = ["arn:${local.location.partition}:cloudformation:${local.location.region}:*:stack/${local.owner}-*"]
-    },
-    {
-      Sid      = "PublishEvents"
-      Action   = ["sns:Publish"]
-      Resource = compact([local.topic_arn])
-    },
-    {
-      Sid       = "PublishMetrics"
-      Action    = ["cloudwatch:PutMetricData"]
-      Resource  = [for namespace in compact([local.cloudwatch_namespace]) : "*"]
-      Condition = { StringEquals = { "cloudwatch:namespace" = local.cloudwatch_namespace } }
-    },
-    {
-      Sid       = "PublishHealth"
-      Action    = ["cloudwatch:PutMetricData"]
-      Resource  = local.has_alarms ? ["*"] : []
-      Condition = { StringEquals = { "cloudwatch:namespace" = local.alarm_definitions.namespace } }
-    },
-    {
-      # Unlike the managed policy AmazonSSMManagedInstanceCore, this cannot read the account's SSM parameters.
-      Sid = "UseSessionManager"
-      Action = [
-        "ssm:UpdateInstanceInformation", "ssmmessages:CreateControlChannel", "ssmmessages:CreateDataChannel",
-        "ssmmessages:OpenControlChannel", "ssmmessages:OpenDataChannel",
-      ]
-      Resource = local.has_session_manager ? ["*"] : []
-    },
-    { Sid = "ListTheBucket", Action = ["s3:ListBucket"], Resource = [aws_s3_bucket.pair.arn] },
-    { Sid = "ReadTheBucket", Action = ["s3:GetObject", "s3:GetObjectVersion"], Resource = ["${aws_s3_bucket.pair.arn}/*"] },
-    { Sid = "WriteReports", Action = ["s3:PutObject"], Resource = ["${aws_s3_bucket.pair.arn}/hosts/*"] },
-    {
-      # The instances run the bucket's code as root, and another account could take the name of a deleted bucket. A denial
-      # also overrides var.iam_policy_arns.
-      Sid       = "RequireOwnBucket"
-      Effect    = "Deny"
-      Action    = ["s3:GetObject", "s3:GetObjectVersion", "s3:ListBucket", "s3:PutObject"]
-      Resource  = [aws_s3_bucket.pair.arn, "${aws_s3_bucket.pair.arn}/*"]
-      Condition = { StringNotEquals = { "s3:ResourceAccount" = split(":", aws_iam_role.hosts.arn)[4] } }
-    },
-  ]
+  # What the policy depends on, apart from the cluster's resources and location.
+  policy_template = "${path.module}/iam-policy.tftpl"
+  policy_options = {
+    interface_actions    = local.interface_actions
+    has_eip_failover     = local.has_eip_failover
+    moves_addresses      = local.moves_addresses
+    moves_routes         = local.moves_routes
+    has_alarms           = local.has_alarms
+    alarm_namespace      = local.alarm_definitions.namespace
+    cloudwatch_namespace = local.cloudwatch_namespace
+    has_session_manager  = local.has_session_manager
+  }
 }
 
 resource "aws_iam_role" "hosts" {
@@ -163,10 +74,18 @@ resource "aws_iam_instance_profile" "hosts" {
 resource "aws_iam_role_policy" "hosts" {
   name = "hosts"
   role = aws_iam_role.hosts.id
-  policy = jsonencode({
-    Version   = "2012-10-17"
-    Statement = [for statement in local.statements : merge({ Effect = "Allow" }, statement) if length(statement.Resource) > 0]
-  })
+  policy = trimspace(templatefile(local.policy_template, merge(local.policy_options, {
+    partition       = local.location.partition
+    region          = local.location.region
+    topic_arn       = local.topic_arn
+    account         = split(":", aws_iam_role.hosts.arn)[4]
+    owner           = local.owner
+    bucket_arn      = aws_s3_bucket.pair.arn
+    profile_arn     = aws_iam_instance_profile.hosts.arn
+    interface_arns  = values(aws_network_interface.nat)[*].arn
+    allocation_ids  = values(local.elastic_ips)[*].id
+    route_table_ids = local.route_table_ids
+  })))
 }
 
 resource "aws_iam_role_policy_attachment" "additional" {

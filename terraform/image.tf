@@ -52,11 +52,11 @@ data "aws_ami" "this" { # No results? The AMI is gone: set another image_id, or 
   lifecycle {
     postcondition {
       condition     = self.id == local.wanted_image
-      error_message = "There is no AMI ${local.wanted_image} in this Region, so no instance can be launched or replaced. It may be deregistered, no longer shared, or hidden by Allowed AMIs. Set image_id to an available AMI."
+      error_message = "There is no AMI ${replace(local.wanted_image, local.long_text, "$1 ... $2")} in this Region, so no instance can be launched or replaced. It may be deregistered, no longer shared, or hidden by Allowed AMIs. Set image_id to an available AMI."
     }
     postcondition {
       condition     = self.id != local.wanted_image || self.architecture == local.architecture
-      error_message = "The AMI ${self.id} is for ${self.architecture}, and instance_types ${jsonencode(var.instance_types)} are for ${local.architecture}. Choose an image_id and types of one architecture."
+      error_message = "The AMI ${self.id} is for ${self.architecture}, and instance_types ${replace(jsonencode(var.instance_types), local.long_text, "$1 ... $2")} are for ${local.architecture}. Choose an image_id and types of one architecture."
     }
   }
 }

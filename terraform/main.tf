@@ -75,17 +75,23 @@ locals {
   route_table_ids = flatten(values(local.zones)[*].route_table_ids)
 
   # Normalized CIDRs, under the keys "ssh", "shared" and "of ENI_NAME". A plain address stands for a /32. checks.tf rejects invalid ones.
-  given_cidrs = concat(local.ssh_cidrs, local.shared_cidrs, flatten(values(local.zones)[*].client_cidrs))
   cidrs = {
     for name, cidrs in merge({ ssh = local.ssh_cidrs, shared = local.shared_cidrs }, { for name, zone in local.interfaces : "of ${name}" => zone.client_cidrs }) :
     name => [for cidr in cidrs : try(cidrsubnet(trimspace(cidr), 0, 0), "${trimspace(cidr)}/32")]
   }
+  bad_cidrs = [
+    for cidr in concat(local.ssh_cidrs, local.shared_cidrs, flatten(values(local.zones)[*].client_cidrs)) : cidr
+    if !can(cidrnetmask(try(cidrsubnet(trimspace(cidr), 0, 0), "${trimspace(cidr)}/32")))
+  ]
 
   # Callers often pass "" for an input that is not set.
   optional = {
     for name, value in { image_id = var.image_id, key_name = var.key_name, kms_key_id = var.kms_key_id } :
     name => try(nonsensitive(value == "" ? null : value), value == "" ? null : value)
   }
+
+  # Error messages cut the middle out of a long input: replace(TEXT, local.long_text, "$1 ... $2").
+  long_text = "/(?s)^(.{200}).{6,}(.{200})$/"
 
   # The tag evernat:owner holds the bucket's name, which is unique, unlike var.name. The playbooks leave resources with
   # this tag alone.

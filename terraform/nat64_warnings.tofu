@@ -6,6 +6,6 @@
 check "dns64" {
   assert {
     condition     = length(local.subnets_without_dns64) == 0
-    error_message = "DNS64 is disabled in ${join(", ", local.subnets_without_dns64)}, so IPv6-only clients there cannot reach IPv4 servers by name. Set enable_dns64 = true on each aws_subnet."
+    error_message = "DNS64 is disabled in ${replace(join(", ", local.subnets_without_dns64), local.long_text, "$1 ... $2")}, so IPv6-only clients there cannot reach IPv4 servers by name. Set enable_dns64 = true on each aws_subnet."
   }
 }

@@ -30,7 +30,7 @@ check "bypass" {
 check "route_table_azs" {
   assert {
     condition     = local.is_first_plan ? true : length(local.tables_in_other_azs) == 0
-    error_message = "${join(" and ", local.tables_in_other_azs)} is served from another AZ, although an instance is active in the AZ of the clients. Their traffic is charged for crossing AZs, and an outage of either AZ interrupts it. Assign each route table to the subnet in its own AZ."
+    error_message = "${replace(join(" and ", local.tables_in_other_azs), local.long_text, "$1 ... $2")} is served from another AZ, although an instance is active in the AZ of the clients. Their traffic is charged for crossing AZs, and an outage of either AZ interrupts it. Assign each route table to the subnet in its own AZ."
   }
 }
 

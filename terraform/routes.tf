@@ -152,6 +152,7 @@ resource "terraform_data" "routes_applied" {
 }
 
 # Reads the routes back: after the second wait if a route or the wait changes, and otherwise during the plan.
+# tflint-ignore: terraform_unused_declarations # its postcondition is its purpose
 data "aws_route_tables" "with_route" {
   for_each   = local.route_filters
   vpc_id     = local.location.vpc_id
@@ -164,7 +165,7 @@ data "aws_route_tables" "with_route" {
   lifecycle {
     postcondition {
       condition     = length(setsubtract(local.route_table_ids, self.ids)) == 0
-      error_message = "The route for ${each.key} is missing in ${join(" and ", setsubtract(local.route_table_ids, self.ids))}. Apply again, without -refresh=false, to create it. If it disappears again, remove the other resource or inline route block that manages it."
+      error_message = "The route for ${each.key} is missing in ${replace(join(" and ", setsubtract(local.route_table_ids, self.ids)), local.long_text, "$1 ... $2")}. Apply again, without -refresh=false, to create it. If it disappears again, remove the other resource or inline route block that manages it."
     }
   }
 }

@@ -78,10 +78,11 @@ resource "aws_vpc_security_group_ingress_rule" "ssh" {
   to_port           = 22
 }
 
+# Terraform prints the first line of the resource with an error.
 #trivy:ignore:AWS-0104 A NAT forwards to any destination.
 #trivy:ignore:AWS-0107 Open so that AWS does not track connections. The instances drop unsolicited packets.
 #trivy:ignore:AWS-0124 Changing an inline rule removes it for a moment, which would cut existing clusters off.
-resource "aws_security_group" "nat" {
+resource "aws_security_group" "nat" { # RulesPerSecurityGroupLimitExceeded? Merge client_cidrs and shared_client_cidrs into larger networks, or raise the quota L-0EA8095F
   #checkov:skip=CKV_AWS_23:Changing an inline rule removes it for a moment, which would cut existing clusters off.
   #checkov:skip=CKV_AWS_24:Open so that AWS does not track connections. The instances drop unsolicited packets. See untracked_flows.
   #checkov:skip=CKV_AWS_25:Open so that AWS does not track connections. The instances drop unsolicited packets. See untracked_flows.

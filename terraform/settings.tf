@@ -11,7 +11,9 @@ locals {
   ]...)
   options = merge(local.role_options, { verify_egress_url = {} }) # adds a playbook variable that no role declares
 
-  setting_names = try(nonsensitive(keys(var.settings)), keys(var.settings))
+  # Two steps, because on Terraform 1.5 the result of `try` is unknown if it refers to a map with an unknown value.
+  marked_names  = keys(var.settings)
+  setting_names = try(nonsensitive(local.marked_names), local.marked_names)
   secret_names  = [for name in local.setting_names : name if try(local.options[name].no_log, false)]
 
   # The value of each setting: the user's, or else the default. The user's secrets are left out.
@@ -31,6 +33,21 @@ locals {
   reserved_settings = [
     for name in local.setting_names : name
     if can(regex("^(monitoring_alarm_cluster|cluster_(nodes|services|nat64|region|managed_by|subnet_cidr|route_table_ids|eni_(id|mac|ip))|router_(services|hosts|nat64|client_ipv6_cidrs|node_ids|eni_(mac|ip|last_ip)))$", name))
+  ]
+
+  # The same for further settings, each with what to do instead. These do not stop a hand-over.
+  derived_setting_fixes = {
+    cluster_authkey            = "The instances generate the key and keep it in the bucket"
+    cluster_eip_allocation_id  = "Name your own Elastic IP in eip_allocation_ids or external_nat_ip_ids"
+    cluster_hosts_replaced     = "Auto Scaling always replaces the instances"
+    cluster_security_group_ids = "The instances check the security group that the module creates"
+    router_client_cidrs        = "List the clients in client_cidrs or shared_client_cidrs"
+    router_sync_address        = "The instances replicate between their primary ENIs"
+    router_sync_peer           = "The instances replicate between their primary ENIs"
+  }
+  derived_setting_problems = [
+    for name, fix in local.derived_setting_fixes :
+    "settings has ${name}, which the module sets itself. Remove it from settings. ${fix}." if contains(local.setting_names, name)
   ]
 
   unknown_settings = concat(

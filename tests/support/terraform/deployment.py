@@ -238,8 +238,8 @@ class Deployment:
 
 def _copy_module(folder: Path) -> None:
     """Copy only what the HCL interprets. No instance runs the collection, and packing it slows down each plan."""
-    patterns = ("terraform/*.tf", "terraform/host/*.*", "roles/*/meta/argument_specs.yml", "agent/**/aws/signature.py")
-    patterns += ("roles/monitoring/files/alarms.yml",)
+    patterns = ("terraform/*.tf", "terraform/*.tftpl", "terraform/host/*.*", "roles/*/meta/argument_specs.yml")
+    patterns += ("agent/**/aws/signature.py", "roles/monitoring/files/alarms.yml")
     for file in (file for pattern in patterns for file in ROOT.glob(pattern)):
         copy = folder / file.relative_to(ROOT)
         copy.parent.mkdir(parents=True, exist_ok=True)

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import dataclasses
 import json
+from types import SimpleNamespace
 
 import pytest
 import yaml
@@ -514,6 +515,17 @@ def test_every_secret_setting_stays_out_of_the_inventory():
     ]
     options = [item for text in specs for item in yaml.safe_load(text)["argument_specs"]["main"]["options"].items()]
     assert {name for name, option in options if option.get("no_log")} == {*node.SECRET_VARIABLES}
+
+
+def test_a_key_in_the_settings_that_an_earlier_release_stored_is_replaced_by_the_buckets(tmp_path, monkeypatch):
+    monkeypatch.setattr(node, "STATE_DIR", tmp_path)
+    for name in ("metadata", "run", "unpack"):
+        monkeypatch.setattr(node, name, lambda *arguments, **options: "")
+    store = SimpleNamespace(authkey=lambda: "of the bucket", collection=lambda version: b"")
+    stored = config("ab", cluster_authkey="of the settings")
+    node.Node("nat-a", store).configure(Target(stored, stored.variables, layout.describe([])))
+    assert json.loads((tmp_path / "extra.json").read_text())["cluster_authkey"] == "of the bucket"
+    assert "cluster_authkey" not in (tmp_path / "inventory.json").read_text()
 
 
 # --- a new release
