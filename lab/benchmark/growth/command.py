@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from lab.benchmark.growth import lookups, plans, playbooks, router, top, trial, updates
+from lab.benchmark.growth import cib, lookups, plans, playbooks, router, top, trial, updates
 from lab.benchmark.growth.rows import Row
 from lab.benchmark.results import median, names_of, p95
 
@@ -23,11 +23,12 @@ CASES: dict[str, Callable[[argparse.Namespace, Path], Iterator[Row]]] = {
     "router": router.measure,
     "check-plan": plans.measure,
     "lookups": lookups.measure,
+    "cib": cib.measure,
     "playbooks": playbooks.measure,
     "trial": trial.measure,
     "updates": updates.measure,
 }
-DEFAULT_CASES = "top,router,check-plan,lookups"  # those with a goal
+DEFAULT_CASES = "top,router,check-plan,lookups,cib"  # those with a goal
 HEADER = "| Interface | Input | CPU time: median, p95 | Peak memory: median, p95 | n |\n|---|---|---|---|---|"
 
 
