@@ -8,3 +8,4 @@ bugfixes:
   - >-
     egress filter - entries with an inner wildcard, such as ``bucket.s3.*.amazonaws.com``, no longer slow down each connection to their domain. A lookup among
     10,000 took 6 ms.
+  - check_plan.py - its time now grows only linearly with the numbers of resources, NAT gateways and VPCs. A state of 30,000 resources took 36 s.
