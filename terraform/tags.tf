@@ -79,7 +79,7 @@ locals {
     )
     values = [
       for keys in [local.keys_of_bad_tag_values[scope]] :
-      "${checked.subject} has invalid values for ${replace(jsonencode(keys), local.long_text, "$1 ... $2")}. Use up to 256 ${local.tag_characters}, without a line break."
+      "${checked.subject} has invalid values for ${replace(jsonencode(keys), local.long_text, "$1 ... $2")}. Use up to 256 ${local.tag_characters}, without a line break. For an empty value, use \"\" instead of null."
       if length(keys) > 0
     ]
   } }
