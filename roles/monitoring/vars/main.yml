@@ -23,6 +23,7 @@ __monitoring_settings:
   pair: "{{ __monitoring_wanted.pair }}"
   host: "{{ inventory_hostname }}"
   region: "{{ __monitoring_wanted.region }}"
-  webhook: "{{ monitoring_webhook | default('', true) | trim }}"
-  token: "{{ monitoring_webhook_token | default('', true) | trim }}"
+  # No result has the secrets, so convert them here: null is empty, and a list of one is its item.
+  webhook: "{{ [monitoring_webhook] | flatten | join | trim }}"
+  token: "{{ [monitoring_webhook_token] | flatten | join | trim }}"
   topic: "{{ __monitoring_wanted.topic_arn }}"

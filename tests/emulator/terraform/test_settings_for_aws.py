@@ -45,7 +45,7 @@ TYPED_DIFFERENTLY = [
 ]
 TEMPLATES = [(name, "{{ own_variable }}") for name in READ_AS]
 GENERATED = [
-    (name, value) for name, option in OPTIONS.items() for value in generated(name, option, example(name, option, {}))
+    (name, value) for name, option in OPTIONS.items() for value in generated(name, option, example(name, option))
 ]
 CASES = [*TYPED_DIFFERENTLY, *TEMPLATES, *GENERATED]
 

@@ -34,7 +34,9 @@ def test_the_plan_refuses_route_tables_only_in_a_shared_vpc_and_calls_nothing_ne
             assert root.plan().errors == []
             calls = root.aws.calls.since(mark)
             actions[commit] = {each.action for each in calls}, sum(each.service == "sts" for each in calls)
-        assert actions[None] == actions["231d6ad4"]
+        released, identity_calls = actions["231d6ad4"]
+        # egress_routes.tf looks up the cluster's ENIs. That needs no new permission, because each refresh reads them.
+        assert actions[None] == ({*released, "DescribeNetworkInterfaces"}, identity_calls)
 
 
 @pytest.mark.slow

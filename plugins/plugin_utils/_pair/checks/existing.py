@@ -80,6 +80,8 @@ def _inventory_problems(settings: Settings, host: str, inventory: Sequence[str])
             f"cluster_nodes names {' and '.join(filter(None, names)) or 'no host'}, and the inventory's group"
             f" evernat_hosts has {' and '.join(inventory)}. Name the same hosts in both."
         )
+    elif len({*names}) < 2 and not host_vars.has_zones(settings):  # _per_zone_problems counts the others
+        yield f"cluster_nodes names only {host}. A floating ENI needs two nodes."
 
 
 def _format_problems(values: Settings) -> Iterator[str]:

@@ -33,7 +33,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import
     vpc,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import alarm_topic_problems
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import alarm_topic_problem, topic_problem
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, public_subnet_problem
 
 MAX_LISTED_SUBNETS = 5  # in one message
@@ -69,7 +69,7 @@ def problems(account: Account) -> tuple[list[str], list[str]]:
         ssh_errors, new_warnings = _check_ssh_access(account)
         errors += ssh_errors
         warnings += new_warnings
-    errors += alarm_topic_problems(account.pair.wanted.get("alarm_topic_arn") or "", account.region)
+    errors += _check_topics(account)
     admins, clients = account.admin_cidrs, account.pair.client_cidrs
     errors += security_groups.problems(account.pair.wanted, admins, clients, account.served)
     errors += [*elastic_ips.problems(account), *instances.problems(account), *placement_group.problems(account)]
@@ -281,6 +281,16 @@ def _check_free_addresses(account: Account) -> Iterator[str]:
             f"provision_eni_ip: {', '.join(pair.private_ips)}"
             f" {'is' if len(pair.private_ips) == 1 else 'are not all free:'} taken by {', '.join(takers)}."
         )
+
+
+def _check_topics(account: Account) -> list[str]:
+    """Check the SNS topics. Their variables default to those of the role monitoring, so either may be the source."""
+    wanted = account.pair.wanted
+    found = {
+        "topic_arn": topic_problem(wanted["topic_arn"]),
+        "alarm_topic_arn": alarm_topic_problem(wanted.get("alarm_topic_arn") or "", account.region),
+    }
+    return [f"provision_{name} or monitoring_{name}: {problem}" for name, problem in found.items() if problem]
 
 
 def _check_ssh_access(account: Account) -> tuple[list[str], list[str]]:
