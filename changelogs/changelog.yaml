@@ -736,8 +736,23 @@ releases:
   0.8.0:
     changes:
       breaking_changes:
+      - A ``router_sync_port`` that is no port, or that collides with Corosync's UDP
+        ports 5405 and 5406, is refused. So is a ``monitoring_region`` that is no
+        Region's name, if CloudWatch is used. Correct the value, or remove it.
+      - A blank value in ``provision_tags`` or ``trial_tags`` is written as empty
+        text, and ``site`` corrects existing tags. A blank value in ``provision_vpc_tags``,
+        ``provision_subnet_tags`` or ``provision_route_table_tags`` matches empty
+        text. If you depend on the text ``None``, write ``"None"``.
       - A webhook's token or password is refused with ``http://`` to a public name
         or address. Use ``https://``, or the server's private IP address.
+      - Every duration and count has a range, which the settings reference states.
+        Before you upgrade, correct a value of 0 or less in ``cluster_monitor_interval``,
+        ``cluster_start_timeout``, ``cluster_stop_timeout``, ``cluster_timeout``,
+        ``cluster_boot_timeout`` or ``provision_timeout``. Replace a negative ``cluster_consensus``,
+        ``cluster_failure_timeout``, ``cluster_migration_threshold`` or ``cluster_knet_ping``
+        entry with 0. Lower a ``cluster_stickiness`` above 249998, which prevented
+        switchovers. With Terraform, ``apply`` fails with the setting's name, and
+        the instances keep their last working release and settings.
       - In enforce mode, an entry of ``router_egress`` with a path or query is refused,
         because it allowed the whole host. Remove the path, or use a host name of
         its own, such as a bucket's.
@@ -750,6 +765,22 @@ releases:
       - Terraform - The module requires AWS provider 5.42 or later, which never lets
         two resources manage one route. If your lock file has an earlier version,
         run ``terraform init -upgrade``.
+      - Terraform - ``plan`` refuses ``cluster_authkey``, ``router_sync_address``
+        and ``router_sync_peer`` in ``settings``, which had no effect. Remove them.
+        The cluster keeps its key.
+      - Terraform - ``plan`` refuses ``router_client_cidrs``, ``cluster_eip_allocation_id``,
+        ``cluster_security_group_ids`` and ``cluster_hosts_replaced`` in ``settings``,
+        which were ignored or contradicted the module's resources. Remove them, and
+        list the clients in the input ``client_cidrs``. ``cluster_fencing`` is now
+        also refused as ``AWS``. Remove it.
+      - Terraform - ``plan`` refuses tags that leave no room for those of a failover
+        or a bypass. Most clusters can have 44, including the provider's ``default_tags``.
+        Remove as many as the error says. Also rename any key that begins with ``aws:``,
+        or that the cluster sets itself, such as ``evernat:pair``.
+      - The Terraform module's plan refuses an invalid value or a Jinja expression
+        in ``cluster_repair_drift``, ``cluster_session_manager``, ``monitoring_cloudwatch_namespace``
+        and ``monitoring_topic_arn``, because the instances' IAM policy depends on
+        them. Write the value itself, or use a Terraform expression.
       - 'The egress filter''s enforce mode is refused if a client route table has
         a route for ``::/0``, another IPv6 route to the internet such as ``2000::/3``,
         or ``64:ff9b::/96`` to another NAT. Delete the route, or add ``ipv6: unfiltered``
@@ -771,6 +802,9 @@ releases:
         NAT64. The upgrade is refused before any instance changes if the active node''s
         rules would block ``evernat trace``. Remove or narrow the rule, or add the
         message''s rule for the test client to your allow list.'
+      - '``site`` and ``configure`` refuse a ``cluster_egress_ip`` that is not an
+        IPv4 address, and ``site`` a ``provision_topic_arn`` that is not a topic''s
+        ARN. Correct the value, or remove the setting.'
       - '``site``, ``configure`` and the role ``router`` refuse filter settings that
         are not in ``router_egress``, such as unindented keys, ``egress`` or ``router_egress_mode``.
         Move them there. If such a variable is your own, rename it, or set ``router_egress:
@@ -794,6 +828,13 @@ releases:
         or attachment, or stop its instance, while a route leads to it. This includes
         in-place updates, replacements, and new resources that take the address or
         the ENI. Move the routes first, or leave that change out of the step.
+      - site - A ``provision_public_key`` that differs from the key of the existing
+        key pair is refused. It had no effect. If each colleague looks up their own
+        key, remove the variable. To change the key, follow "Add, rotate or revoke
+        an SSH key" in ``docs/operations.md``.
+      - site - ``provision_tags`` must leave room for the cluster's own tags, including
+        those of a failover and a bypass. Most clusters have room for 43 to 46. If
+        ``site`` reports too many, remove some from the variable and from the resources.
       - site, configure, Terraform - keep a Pacemaker ban, such as one from ``crm_resource
         --ban`` or ``--move``, and fail while it leaves the cluster without a standby.
         If ``evernat status`` reports ``by-hand``, run the command that it prints
@@ -802,11 +843,67 @@ releases:
         egress filter or a firewall. To accept that, set ``UNFILTERED=yes`` beside
         ``CLUSTER`` and ``SUBNET``. Update the copies in your runbooks.
       bugfixes:
+      - A blank ``cluster_check_interval``, or one with a comment, no longer withholds
+        the IAM permissions for the drift check.
+      - A blank or null ``router_fast_path`` is now the default, which turns the fast
+        path off beside your own firewall rules. It acted as ``true``. To keep that
+        behavior, set it to ``true``.
+      - A failed installation shows apt's own reason, with the unmet dependencies
+        or dpkg's error, even if an unrelated apt source has failed too.
+      - A message about a setting no longer grows with its value. ``provision_eni_ip_count=100000``
+        gave a message of 5.5 MB.
+      - A secret that is given as a list of one item is used as that item, and a blank
+        item of any list is ignored.
+      - A value that the resource agents refuse no longer reaches Pacemaker, where
+        it stopped NAT or the watchers on all nodes. Examples are a ``cluster_endpoint``
+        without ``https://``, a relative ``cluster_data_path``, and a ``cluster_path_targets``
+        entry with a trailing dot. A deployment now fails before it changes the cluster.
       - Backups and copies of AMIs, snapshots and launch templates are never launched
         or deleted, and stop neither ``site`` nor ``teardown``, although they have
         the cluster's tags.
+      - Errors about ``cluster_nodes``, ``cluster_eni_ip``, ``cluster_subnet_cidr``,
+        ``cluster_services`` and ``router_services`` name the setting.
+      - Terraform - The module's error messages no longer grow with the input.
+      - Terraform - ``plan`` refuses tags, an ``iam_path``, policy ARNs and a number
+        of route tables that exceed AWS's fixed limits, and names the input. ``apply``
+        could fail after it had created dozens of resources.
+      - The manual names the instance families that get unlimited CPU credits, which
+        are T2, T3, T3a and T4g.
+      - The nodes now get the validated value of each setting. A blank or null one
+        gets its default, a trailing comment is removed, and ``0x10`` is 16. A blank
+        ``cluster_monitor_interval`` removed the health check, and a blank ``cluster_start_timeout``
+        meant 20 s.
+      - The playbook ``trial`` no longer makes a NAT instance read the test client's
+        whole record every second. A long trial could exhaust that instance's memory.
+      - The playbooks ``bypass``, ``finish_bypass`` and ``to_nat_gateways`` no longer
+        search all route tables for each client route, which took seconds in a large
+        VPC.
+      - The playbooks no longer pass ``--local`` to ``cibadmin``, which Pacemaker
+        3.0 deprecates.
+      - The role ``cluster`` no longer fails with "Argument list too long" for eight
+        nodes with long names.
+      - The subject of an SNS message has at most 99 characters, as SNS requires.
+      - With Terraform, ``hand_over`` takes effect even if the instances refuse another
+        setting of the same ``apply``.
+      - With Terraform, the instances get the permission for a repair or for Session
+        Manager however the setting is spelled, as in ``cluster_repair_drift = ["Route"]``.
       - With ``provision_network``, a new entry in ``provision_tags`` does not make
         ``site`` create the subnets again.
+      - check_plan.py - its time now grows only linearly with the numbers of resources,
+        NAT gateways and VPCs. A state of 30,000 resources took 36 s.
+      - cloud-init's hotplug hook is now also removed on Debian 12, where it ran during
+        each failover if the user data enabled it.
+      - egress filter - entries with an inner wildcard, such as ``bucket.s3.*.amazonaws.com``,
+        no longer slow down each connection to their domain. A lookup among 10,000
+        took 6 ms.
+      - evernat top - its memory no longer grows with the length of the sample. It
+        kept about 490 bytes for each closed connection. Beyond 10,000 clients or
+        destinations of closed connections, it drops the smallest and reports the
+        possible error, in JSON as ``max_error``.
+      - site - A line break in a tag, a role path or policy ARN that IAM refuses,
+        and an IAM policy that does not fit beside the role's other inline policies
+        failed only after resources had been created. They are refused before any
+        change.
       minor_changes:
       - Adding iptables rules ahead of the cluster's, except NAT rules, no longer
         counts as a repair or fails a monitor. ``evernat-router check`` reports it
@@ -821,6 +918,10 @@ releases:
       - With ``provision_network``, ``site`` leaves a working default route of the
         public table, and a subnet that has another route table, and warns of them.
         To undo such a change, delete the route or the association, and run ``site``.
+      - '``evernat status``, ``verify``, ``show_status.py`` and the alerts warn if
+        ``cloud_init`` or the user data has failed on an instance (``cloud-init``).
+        The warning blocks nothing, and stays until you clear it. After the upgrade,
+        it can report a failure from an existing instance''s first boot.'
       - '``evernat trace`` and ``evernat status`` name the chain that holds a blocking
         rule, such as ``DOCKER-USER``, instead of the chain that jumps to it.'
       - '``evernat-router apply`` no longer hangs with iptables-legacy, and ``evernat-router
@@ -835,9 +936,15 @@ releases:
         a warning if the AWS CLI fails.
       - check_plan.py - reads the route tables of all VPCs for a NAT instance, whose
         ENIs can be in several.
-      release_summary: Released on 2027-01-04. Ordinary edits and neighbors do not
+      - site - A missing key pair is created from ``provision_public_key`` at once,
+        and not only when an instance is launched.
+      - site - ``provision_tags`` also reach existing resources, except the instances'
+        primary ENIs. A value that you changed in AWS is set back. No tag is removed,
+        and no IAM permission is new.
+      release_summary: Released on 2027-01-05. Ordinary edits and neighbors do not
         cost an egress IP, a backup, a route or a ban, and nothing goes around the
-        egress filter or your firewall rules without your consent. Several inputs
+        egress filter or your firewall rules without your consent. A setting takes
+        effect as it was validated, or is refused before any change. Several inputs
         that were accepted are refused, so read the required actions before you upgrade.
       security_fixes:
       - An ``ACCEPT`` rule in a chain of your own no longer lets other sources than
@@ -849,9 +956,17 @@ releases:
     - bans.yml
     - bypass.yml
     - forward.yml
+    - generated.yml
+    - growth.yml
+    - judge.yml
     - plancheck.yml
     - provision.yml
+    - provision.yml
     - settings.yml
+    - status.yml
     - summary.yml
+    - templates.yml
     - terraform.yml
-    release_date: '2027-01-04'
+    - terraform.yml
+    - timing.yml
+    release_date: '2027-01-05'
