@@ -49,8 +49,8 @@ locals {
       expected = "the ARN of an SNS topic"
     }
     router_sync_port = {
-      holds    = can(regex("^[0-9]*$", local.aws_setting_text.router_sync_port)) && local.sync_port >= 1 && local.sync_port <= 65535
-      expected = "a port number, such as 3780"
+      holds    = can(regex("^[0-9]*$", local.aws_setting_text.router_sync_port)) && local.sync_port >= 1 && local.sync_port <= 65535 && local.sync_port != 5405
+      expected = "a port number other than Corosync's 5405, such as 3780"
     }
   }
 

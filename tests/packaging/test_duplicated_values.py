@@ -45,8 +45,9 @@ def as_numbers(version: str) -> tuple[int, ...]:
 
 @pytest.mark.parametrize("agent", ["eni", "watch"])
 def test_the_agents_have_the_collections_version(agent: str) -> None:
-    asked = [sys.executable, "-I", "-S", "-B", str(AGENTS), agent, "meta-data"]
-    said = subprocess.run(asked, check=True, capture_output=True, text=True, timeout=20).stdout
+    asked = [sys.executable, "-S", "-B", str(AGENTS), agent, "meta-data"]
+    with_core = {"PYTHONPATH": str(ROOT / "plugins/module_utils")}
+    said = subprocess.check_output(asked, env=with_core, text=True, timeout=20)
     assert ElementTree.fromstring(said).get("version") == galaxy()["version"]
 
 

@@ -47,7 +47,8 @@ TEMPLATES = [(name, "{{ own_variable }}") for name in READ_AS]
 GENERATED = [
     (name, value) for name, option in OPTIONS.items() for value in generated(name, option, example(name, option))
 ]
-CASES = [*TYPED_DIFFERENTLY, *TEMPLATES, *GENERATED]
+UNUSABLE_PORTS = [("router_sync_port", port) for port in (0, 5405, 65536)]
+CASES = [*UNUSABLE_PORTS, *TYPED_DIFFERENTLY, *TEMPLATES, *GENERATED]
 
 
 @pytest.fixture(scope="module")
@@ -84,3 +85,7 @@ def test_a_value_that_is_only_typed_differently_is_accepted(results):
 
 def test_a_template_is_refused_because_only_the_instances_could_expand_it(results):
     assert [case for case, result in results if case in TEMPLATES and result["problems"]] == TEMPLATES
+
+
+def test_an_unusable_port_is_refused_before_the_security_group_loses_the_working_one(results):
+    assert [case for case, result in results[: len(UNUSABLE_PORTS)] if result["problems"]] == UNUSABLE_PORTS
