@@ -57,6 +57,7 @@ class Account:
     def __init__(self, aws: Aws, patch: pytest.MonkeyPatch) -> None:
         self.aws = aws
         aws.settings.unseen_for = math.inf
+        aws.settings.idle_seconds = None  # a call that meets the close of an idle connection would appear twice
         self._clock = VirtualClock()
         self.variables: dict[str, Any] = {}
         self._endpoint = "http://{}:{}".format(*aws.listen("127.0.0.1", 0))
