@@ -41,7 +41,7 @@ resource "terraform_data" "inputs" {
     }
     precondition {
       condition     = length(distinct(local.route_table_ids)) == length(local.route_table_ids)
-      error_message = "The route tables include one twice: ${replace(jsonencode([for id, uses in { for each in local.route_table_ids : each => each... } : id if length(uses) > 1]), local.long_text, "$1 ... $2")}. A route table has one default route, so name it in one zone only."
+      error_message = "The route tables include one twice: ${replace(jsonencode(local.repeated_route_table_ids), local.long_text, "$1 ... $2")}. A route table has one default route, so name it in one zone only."
     }
     # A participant of a shared VPC cannot see its main route table. Comparing account IDs would need an STS call.
     precondition {

@@ -84,6 +84,8 @@ locals {
     if !can(cidrnetmask(try(cidrsubnet(trimspace(cidr), 0, 0), "${trimspace(cidr)}/32")))
   ]
 
+  repeated_route_table_ids = [for id, uses in { for each in local.route_table_ids : each => each... } : id if length(uses) > 1]
+
   # Callers often pass "" for an input that is not set.
   optional = {
     for name, value in { image_id = var.image_id, key_name = var.key_name, kms_key_id = var.kms_key_id } :
