@@ -25,6 +25,8 @@ attributes:
   action_group:
     description:
       - Use C(group/evernat.aws.aws) in C(module_defaults) to set defaults for these modules and those of amazon.aws.
+      - Defaults for C(group/aws) or C(group/amazon.aws.aws) do not reach these modules, which then take the Region and
+        the credentials from the environment.
     support: full
     membership:
       - evernat.aws.aws

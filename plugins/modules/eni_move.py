@@ -63,6 +63,7 @@ options:
         unless O(instance_id) holds it already.
       - With O(state=detached) the task succeeds without a change if this instance does not hold it,
         so that the loser of a race cannot take it from the winner.
+      - To act whichever instance holds it, omit the option or set it to V(null). An empty string is an error.
     type: str
   force:
     description:
@@ -99,6 +100,13 @@ options:
       - Ignored with O(state=detached).
     type: bool
     default: false
+notes:
+  - An empty or malformed ID fails the task before any call to AWS, also in check mode.
+  - You can move the floating ENI of a running NAT cluster to its standby, for example in an ad hoc command.
+    Pacemaker follows the ENI, and NAT resumes after a few seconds. Prefer the playbook C(evernat.aws.switchover), which
+    first checks that the standby can take over.
+  - A running cluster attaches its floating ENI again if you detach it, or move it to a node in standby mode. If you
+    move it to an instance outside the cluster, the cluster provides no NAT until you move it back or detach it.
 seealso:
   - module: evernat.aws.nat_sourcedest
   - module: amazon.aws.ec2_eni
@@ -213,7 +221,7 @@ code:
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, Failure, client_factory, make_module
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
-from ansible_collections.evernat.aws.plugins.module_utils._impl.eni_move import run
+from ansible_collections.evernat.aws.plugins.module_utils._impl.eni_move import check_ids, run
 
 
 def main() -> None:
@@ -238,6 +246,7 @@ def main() -> None:
     clock = MonotonicClock()
     deadline = clock.now() + module.params["wait_timeout"]
     try:
+        check_ids(module.params)
         result = run(module, Ec2(client_factory(module), clock, deadline), clock, deadline)
     except Failure as failure:
         module.fail_json(msg=str(failure), **failure.details)

@@ -24,7 +24,7 @@ options:
   instance_ids:
     description:
       - The instances whose network interfaces are changed. See O(interfaces).
-      - At least one of O(instance_ids) and O(eni_ids) is required.
+      - O(instance_ids) and O(eni_ids) together must have at least one ID.
     type: list
     elements: str
   eni_ids:
@@ -44,6 +44,8 @@ options:
     description: The timeout for the whole task in seconds, including all calls, retries and reading back.
     type: float
     default: 60.0
+notes:
+  - An empty or malformed ID fails the task before any call to AWS, also in check mode.
 seealso:
   - module: evernat.aws.eni_move
 """
@@ -95,7 +97,7 @@ interfaces:
 """
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Failure, make_module, services
-from ansible_collections.evernat.aws.plugins.module_utils._impl.sourcedest import run
+from ansible_collections.evernat.aws.plugins.module_utils._impl.sourcedest import check_ids, run
 
 
 def main() -> None:
@@ -111,6 +113,7 @@ def main() -> None:
     )
     apis = services(module, module.params["wait_timeout"])
     try:
+        check_ids(module.params)
         result = run(module.params, module.check_mode, apis["ec2"])
     except Failure as failure:
         module.fail_json(msg=str(failure), **failure.details)

@@ -16,8 +16,8 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.module_utils._aws import resource_ids
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG
-from ansible_collections.evernat.aws.plugins.plugin_utils import _ids
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import aws_limits, open_ports
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_absent
@@ -86,7 +86,7 @@ def _normalize_value(key: str, value: Any) -> Any:
     if key in ("admin_cidrs", "monitoring_cidrs"):  # an address that ends in .0 may be a network, so it gets no /32
         return [f"{each}/32" if HOST_ADDRESS_PATTERN.fullmatch(each) else each for each in value]
     if key in (*ID_PREFIXES, "elastic_ips"):
-        return [*map(_ids.normalize, value)] if isinstance(value, list) else _ids.normalize(value)
+        return [*map(resource_ids.normalize, value)] if isinstance(value, list) else resource_ids.normalize(value)
     return value
 
 
@@ -275,13 +275,13 @@ def _check_ids(wanted: Settings) -> Iterator[str]:
     for key, kind in ID_PREFIXES.items():
         tags = TAG_VARIABLES.get(key)
         for text in _as_list(wanted.get(key)):
-            problem = _ids.problem(f"provision_{key}", text, kind)
-            is_name = problem and tags and not re.fullmatch(_ids.ID, text)
+            problem = resource_ids.problem(f"provision_{key}", text, kind)
+            is_name = problem and tags and not re.fullmatch(resource_ids.ID, text)
             yield f"{problem} To find it by its name, set provision_{tags} to {{Name: {text}}}." if is_name else problem
     for host in wanted.get("hosts", []):
         for key in ("subnet_id", "route_table_ids"):
             name = f"provision_hosts: {key} of {host['name']}"
-            yield from (_ids.problem(name, text, ID_PREFIXES[key]) for text in _as_list(host.get(key)))
+            yield from (resource_ids.problem(name, text, ID_PREFIXES[key]) for text in _as_list(host.get(key)))
 
 
 def _as_list(value: Any) -> list[str]:

@@ -240,9 +240,9 @@ def test_a_denied_read_of_the_types_limit_is_a_warning() -> None:
 
 
 def test_another_error_about_the_types_limit_is_a_failure_of_the_module() -> None:
-    boto = FakeBoto()
+    boto = FakeBoto(interface("eni-00000001"), i_0000000b={"zone": "eu-west-1a", "state": "running"})
     boto.prepared["describe_instance_types"] = [refusal("AuthFailure")]
-    result = AwsModule(boto).run(eni_move, eni_id=ENI, instance_id=B)
+    result = AwsModule(boto).run(eni_move, eni_id="eni-00000001", instance_id="i-0000000b")
     assert (result["msg"], result["code"]) == ("an EC2 query before the move failed: AuthFailure: no", "AuthFailure")
 
 

@@ -115,11 +115,12 @@ def test_a_denied_read_is_a_failure() -> None:
 
 
 def test_a_denied_read_after_the_write_fails_the_module_and_reports_the_change() -> None:
-    boto = FakeBoto()
+    eni = "eni-00000001"
+    boto = FakeBoto(interface(eni))
     boto.prepared["describe_network_interfaces"] = [None, refusal("AuthFailure")]
-    result = AwsModule(boto).run(nat_sourcedest, eni_ids=[ENI])
+    result = AwsModule(boto).run(nat_sourcedest, eni_ids=[eni])
     assert result["msg"] == "the source/dest check was set, but could not be read back: AuthFailure: no"
-    assert (result["code"], result["diff"]) == ("AuthFailure", {"before": {ENI: True}, "after": {ENI: False}})
+    assert (result["code"], result["diff"]) == ("AuthFailure", {"before": {eni: True}, "after": {eni: False}})
 
 
 def test_the_module_wants_instances_or_interfaces() -> None:
