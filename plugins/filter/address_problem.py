@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 DOCUMENTATION = r"""
 name: address_problem
-short_description: Check that an address is a valid private IP for a VPC subnet
+short_description: (internal, deprecated) Check that an address is a valid private IP for a VPC subnet
 version_added: 0.1.0
 author:
   - evernat.aws contributors (!UNKNOWN)

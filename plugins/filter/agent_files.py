@@ -11,7 +11,7 @@ from typing import Any, Callable
 
 DOCUMENTATION = r"""
 name: agent_files
-short_description: Collect the source files of the program that runs on the NAT instances
+short_description: (internal) Collect the source files of the program that runs on the NAT instances
 version_added: 0.4.0
 author:
   - evernat.aws contributors (!UNKNOWN)

@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 DOCUMENTATION = r"""
 name: cidr_problem
-short_description: Validate an IPv4 CIDR
+short_description: (internal, deprecated) Validate an IPv4 CIDR
 version_added: 0.1.0
 author:
   - evernat.aws contributors (!UNKNOWN)

@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 DOCUMENTATION = r"""
 name: cidrs_behind
-short_description: List the CIDRs of the subnets that use the given route tables
+short_description: (internal, deprecated) List the CIDRs of the subnets that use the given route tables
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)

@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 DOCUMENTATION = r"""
 name: client_subnet_problem
-short_description: Check that the client CIDRs cover a subnet that is routed through the NAT
+short_description: (internal, deprecated) Check that the client CIDRs cover a subnet that is routed through the NAT
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)

@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._cluster_plan import o
 
 DOCUMENTATION = r"""
 name: cluster_order
-short_description: Compute the switchover and upgrade order of a cluster's nodes
+short_description: (internal) Compute the switchover and upgrade order of a cluster's nodes
 version_added: 0.3.0
 author:
   - evernat.aws contributors (!UNKNOWN)

@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._cluster_plan import p
 
 DOCUMENTATION = r"""
 name: cluster_plan
-short_description: Compute a cluster's Pacemaker resources
+short_description: (internal) Compute a cluster's Pacemaker resources
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)

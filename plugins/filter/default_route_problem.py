@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 DOCUMENTATION = r"""
 name: default_route_problem
-short_description: Check whether a route table's default route is already in use
+short_description: (internal, deprecated) Check whether a route table's default route is already in use
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)

@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._egress.plan import pl
 
 DOCUMENTATION = r"""
 name: egress_plan
-short_description: Compute a node's configuration of the egress filter
+short_description: (internal) Compute a node's configuration of the egress filter
 version_added: 0.4.0
 author:
   - evernat.aws contributors (!UNKNOWN)

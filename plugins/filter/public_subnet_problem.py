@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import 
 
 DOCUMENTATION = r"""
 name: public_subnet_problem
-short_description: Check that a NAT instance in a subnet can reach the internet
+short_description: (internal, deprecated) Check that a NAT instance in a subnet can reach the internet
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)

@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import pl
 
 DOCUMENTATION = r"""
 name: router_plan
-short_description: Compute a node's routing configuration for client traffic
+short_description: (internal) Compute a node's routing configuration for client traffic
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)

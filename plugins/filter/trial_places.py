@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._trial_runs import pla
 
 DOCUMENTATION = r"""
 name: trial_places
-short_description: Choose the subnets for the test clients of a failover trial
+short_description: (internal) Choose the subnets for the test clients of a failover trial
 version_added: 0.3.0
 author:
   - evernat.aws contributors (!UNKNOWN)

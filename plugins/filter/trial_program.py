@@ -13,13 +13,14 @@ from typing import Callable
 
 DOCUMENTATION = r"""
 name: trial_program
-short_description: Package the test client or server of a failover trial
+short_description: (internal) Package the test client or server of a failover trial
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
   - The playbook C(evernat.aws.trial) runs these programs to measure downtime while it injects faults.
   - Returns a base64-encoded zip file that Python can run the program from. It fits into an instance's user data.
+  - PRIVATE to the collection. It may change in any release.
 options:
   _input:
     description: The program to package.

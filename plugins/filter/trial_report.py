@@ -11,13 +11,14 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._trial_report import r
 
 DOCUMENTATION = r"""
 name: trial_report
-short_description: Summarize the results of a failover trial
+short_description: (internal) Summarize the results of a failover trial
 version_added: 0.2.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
   - Turns the measurements of the role C(evernat.aws.trial) into a table for display, a record to save, and a timeline
     chart.
+  - PRIVATE to the collection. It may change in any release.
 options:
   _input:
     description: The measurements, one per injected fault and test client.

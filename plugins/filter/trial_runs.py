@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._trial_runs import run
 
 DOCUMENTATION = r"""
 name: trial_runs
-short_description: Combine the test clients' measurements for one injected fault
+short_description: (internal) Combine the test clients' measurements for one injected fault
 version_added: 0.3.0
 author:
   - evernat.aws contributors (!UNKNOWN)

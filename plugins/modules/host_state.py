@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: host_state
 version_added: 0.2.0
-short_description: Manage the packages, files and services of a Debian host in one task
+short_description: (internal) Manage the packages, files and services of a Debian host in one task
 description:
   - The roles of this collection use this module instead of one task per package, file and service.
   - All file contents are compared and validated first. If one is invalid, no file is changed.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_addresses
 version_added: 0.2.0
-short_description: Assign secondary private IP addresses to a network interface
+short_description: (internal, deprecated) Assign secondary private IP addresses to a network interface
 description:
   - B(Deprecated.) The collection no longer uses this module. It keeps working, but gets no new features.
   - EC2 chooses the addresses. The module never removes one.

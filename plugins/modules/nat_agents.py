@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_agents
 version_added: 0.2.0
-short_description: Install evernat's Pacemaker resource agents on a NAT instance
+short_description: (internal) Install evernat's Pacemaker resource agents on a NAT instance
 description:
   - Compares the installed agents with those of this collection, and uploads them only if this version is missing.
   - The role C(evernat.aws.cluster) runs it.

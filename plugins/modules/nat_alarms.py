@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_alarms
 version_added: 0.6.0
-short_description: Create the CloudWatch alarms of a NAT cluster
+short_description: (internal) Create the CloudWatch alarms of a NAT cluster
 description:
   - Implements the entry point C(alarms) of the role C(evernat.aws.provision), whose variables it reads itself.
   - PRIVATE to the collection. It may change in any release.

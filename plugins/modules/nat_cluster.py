@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_cluster
 version_added: 0.2.0
-short_description: Configure Pacemaker and wait until the cluster provides NAT
+short_description: (internal) Configure Pacemaker and wait until the cluster provides NAT
 description:
   - The role C(evernat.aws.cluster) runs this module on all nodes after starting Corosync and Pacemaker.
   - Each option except O(timeout) enables one step. The task fails if a step does not finish within O(timeout).

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_gateway_move
 version_added: 0.6.0
-short_description: Send the clients of a NAT cluster through NAT gateways
+short_description: (internal) Send the clients of a NAT cluster through NAT gateways
 description:
   - Implements the playbooks C(evernat.aws.bypass), C(evernat.aws.finish_bypass) and C(evernat.aws.to_nat_gateways).
   - It calls only AWS, so it works while all instances are down. It reads the playbooks' variables itself.

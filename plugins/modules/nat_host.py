@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_host
 version_added: 0.2.0
-short_description: Launch an EC2 instance with tags on its network interface and volumes
+short_description: (internal, deprecated) Launch an EC2 instance with tags on its network interface and volumes
 description:
   - B(Deprecated.) The collection no longer uses this module. It keeps working, but gets no new features.
   - Launches one instance. All its resources are tagged on creation, because some organizations require that.

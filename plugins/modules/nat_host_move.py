@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_host_move
 version_added: 0.2.0
-short_description: Switch NAT traffic over to another node
+short_description: (internal) Switch NAT traffic over to another node
 description:
   - Runs C(evernat move) on a node and reports the clients' downtime.
   - The role C(evernat.aws.cluster) runs it. In check mode it shows what would move.

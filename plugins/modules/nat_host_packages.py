@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_host_packages
 version_added: 0.7.0
-short_description: Find, download or install the pending updates of a NAT instance
+short_description: (internal) Find, download or install the pending updates of a NAT instance
 description:
   - Does for the playbook C(evernat.aws.upgrade) what the maintenance window does on its own.
   - Waits for apt's locks, repairs an unfinished installation, and never removes a package that the cluster needs.

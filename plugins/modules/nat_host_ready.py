@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_host_ready
 version_added: 0.2.0
-short_description: Wait until a new host can be configured
+short_description: (internal) Wait until a new host can be configured
 description:
   - Waits until the host is reachable, then waits for cloud-init until at most ten minutes after boot.
   - Also waits at most one minute for cloud-init to configure a newly attached network interface.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_host_settings
 version_added: 0.4.0
-short_description: Get the role variables of a node that was set up by Terraform or the configure playbook
+short_description: (internal) Get the role variables of a node that was set up by Terraform or the configure playbook
 description:
   - If the variable C(evernat_owner) is set, the node belongs to a Terraform cluster. The module reads the settings from
     C(/etc/evernat/inventory.json) on the instance. It accepts only C(verify_egress_url) and the variables of the roles

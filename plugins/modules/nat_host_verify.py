@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_host_verify
 version_added: 0.2.0
-short_description: Verify a node of a NAT cluster
+short_description: (internal) Verify a node of a NAT cluster
 description:
   - Checks in one task that a node can carry client traffic, and fails with one line per problem.
   - The role C(evernat.aws.cluster) runs it. It changes nothing.

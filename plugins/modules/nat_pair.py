@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_pair
 version_added: 0.2.0
-short_description: Create or update the AWS resources of a NAT cluster
+short_description: (internal) Create or update the AWS resources of a NAT cluster
 description:
   - Reads the cluster's AWS resources and compares them with the variables of the role C(evernat.aws.provision).
   - If the cluster cannot be provisioned, the task fails before any change and lists all problems.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_pair_parts
 version_added: 0.2.0
-short_description: Derive a node's role variables for a cluster on existing AWS resources
+short_description: (internal) Derive a node's role variables for a cluster on existing AWS resources
 description:
   - Validates the variables that describe a cluster whose AWS resources already exist. If any are invalid, the task
     fails and lists all problems.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_pair_removal
 version_added: 0.2.0
-short_description: Remove the AWS resources of a NAT cluster
+short_description: (internal) Remove the AWS resources of a NAT cluster
 description:
   - Removes the resources that the role C(evernat.aws.provision) created for a cluster, and those left by the role
     C(evernat.aws.trial). It finds both by their tags.

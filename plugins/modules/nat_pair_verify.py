@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_pair_verify
 version_added: 0.2.0
-short_description: Verify the AWS resources of a NAT cluster against its variables
+short_description: (internal) Verify the AWS resources of a NAT cluster against its variables
 description:
   - Reads the cluster's AWS resources and compares them with the variables of the role C(evernat.aws.provision).
   - If there are problems, the task fails and lists them. Suspected problems are reported as warnings.

@@ -8,7 +8,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: nat_replacement
 version_added: 0.3.0
-short_description: Configure automatic replacement of failed NAT instances
+short_description: (internal) Configure automatic replacement of failed NAT instances
 description:
   - Maintains an AMI, a launch template and an Auto Scaling group of size one for each node, so that AWS can replace a
     failed instance.

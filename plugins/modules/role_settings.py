@@ -8,13 +8,14 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: role_settings
 version_added: 0.2.0
-short_description: Read a role's variables with their documented types
+short_description: (internal) Read a role's variables with their documented types
 description:
   - Variables from C(-e name=value) are strings, and an INI inventory guesses the types. This module converts each
     variable to the type in the role's argument specification. A single value becomes a list if a list is needed.
   - The task fails if a value has the wrong type or a variable name appears to be misspelled, and lists each case. Other
     unknown names with one of the collection's prefixes only cause a warning.
   - The roles and playbooks of this collection run it before they change anything.
+  - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
 options:

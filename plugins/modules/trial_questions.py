@@ -8,12 +8,13 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: trial_questions
 version_added: 0.2.0
-short_description: Probe undocumented EC2 behavior
+short_description: (internal) Probe undocumented EC2 behavior
 description:
   - Part of the failover test (trial). Each probe answers one question about the EC2 API.
   - Creates two temporary network interfaces, an Elastic IP and a route table. It uses them to test how EC2 handles
     moving an address, and to measure how long reads stay stale after a change.
   - The module does not remove these resources. The role C(evernat.aws.trial), which runs it, removes them by tag.
+  - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
 extends_documentation_fragment:

@@ -8,12 +8,13 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: trial_traffic
 version_added: 0.2.0
-short_description: Read the measurements of a failover trial's test client
+short_description: (internal) Read the measurements of a failover trial's test client
 description:
   - The playbook C(evernat.aws.trial) starts a test client behind the NAT cluster, which records the outcome of each
     packet. Run this module on a host that can reach the client's private address to fetch that record.
   - Without O(since), it waits until all connections are open and every packet is answered. With O(since), it waits
     until packets are answered again and the connections have had time to resume.
+  - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
 options:
