@@ -116,8 +116,7 @@ def rendered(name: str, mac: str) -> str:
     templates = jinja2.Environment(
         loader=jinja2.FileSystemLoader(TEMPLATES), keep_trailing_newline=True, undefined=jinja2.StrictUndefined
     )
-    templates.filters["comment"] = lambda text: f"# {text}"
-    values = {"__router_macs": [mac], "__router_sync_link": link_name(0), "ansible_managed": "Ansible managed"}
+    values = {"__router_macs": [mac], "__router_sync_link": link_name(0)}
     return templates.get_template(name).render(values)
 
 

@@ -41,7 +41,7 @@ UNPRIVILEGED = (
 TEMPLATES = jinja2.Environment(
     loader=jinja2.FileSystemLoader(ROOT / "roles/router/templates"), trim_blocks=True, undefined=jinja2.StrictUndefined
 )
-TEMPLATES.filters.update(bool=bool, comment=str)
+TEMPLATES.filters.update(bool=bool)
 
 
 def wait_for(condition: Callable[[], object], what: str) -> None:
@@ -99,7 +99,6 @@ class World:
         egress = plan({"mode": mode, "allow": allow, **more}, self.services)
         revoke = ["env", "-C", str(self.folder), *self.python("sys.exit(revocation.main())")]
         variables = {
-            "ansible_managed": "",
             "__router_egress": egress,
             "__router_egress_rules": self.folder / "egress.rules",
             "__router_egress_exemption": self.folder / "exemption",
