@@ -5,3 +5,6 @@ bugfixes:
   - >-
     The nodes' files no longer contain the control node's ``ansible_managed``. If it had a date or a name, each colleague's run restarted services and
     replaced the images. If you have set your own text, that happens once more.
+  - >-
+    With ansible-core 2.18, the role ``router`` no longer fails without an egress filter, the filter's policy is valid JSON, and ``jinja2_native`` changes
+    none of the nodes' files.

@@ -14,16 +14,17 @@ __monitoring_cloudwatch_file: /etc/evernat/cloudwatch.json
 # The sender runs for as long as an event is undeliverable, and would keep its old code and sandbox.
 __monitoring_restart_sender: sh -c 'systemctl daemon-reload && systemctl try-restart evernat-events.service'
 # The contents of cloudwatch.json and events.json follow. `pair` is the cluster's name, and __monitoring_wanted holds the validated role variables.
+# Without `string`, ansible-core 2.18 with jinja2_native would turn a text of digits into a number.
 __monitoring_cloudwatch:
-  pair: "{{ __monitoring_wanted.pair }}"
+  pair: "{{ __monitoring_wanted.pair | string }}"
   region: "{{ __monitoring_wanted.region }}"
-  namespace: "{{ __monitoring_wanted.cloudwatch_namespace }}"
+  namespace: "{{ __monitoring_wanted.cloudwatch_namespace | string }}"
   gateways: "{{ __monitoring_wanted.cloudwatch_gateways }}"  # values for the metric dimension NatGatewayId
 __monitoring_settings:
-  pair: "{{ __monitoring_wanted.pair }}"
+  pair: "{{ __monitoring_wanted.pair | string }}"
   host: "{{ inventory_hostname }}"
   region: "{{ __monitoring_wanted.region }}"
   # No result has the secrets, so convert them here: null is empty, and a list of one is its item.
   webhook: "{{ [monitoring_webhook] | flatten | join | trim }}"
-  token: "{{ [monitoring_webhook_token] | flatten | join | trim }}"
+  token: "{{ [monitoring_webhook_token] | flatten | join | trim | string }}"
   topic: "{{ __monitoring_wanted.topic_arn }}"

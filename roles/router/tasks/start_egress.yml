@@ -20,7 +20,7 @@
       - {path: "{{ __router_egress_policy | dirname }}", state: directory}  # the daemon reads it without root
       # Only the first policy is written here. evernat-router activates each later one together with its rules.
       - path: "{{ __router_egress_policy }}"
-        content: "{{ __router_egress.policy_text }}\n"
+        content: "{{ __router_egress.policy_text | string }}\n"  # ansible-core 2.18 would parse the JSON
         when: "{{ __router_egress_policy not in __router_egress_before.found }}"
       - path: "{{ __router_egress_unit }}"
         content: "{{ lookup('ansible.builtin.template', 'evernat-egress.service.j2') }}"

@@ -16,7 +16,7 @@ __router_has_fast_path: "{{ __router_wanted.fast_path | bool }}"
 __router_fast_path: /etc/evernat/fast-path.rules
 # The egress filter. __router_wanted.egress is JSON, or empty if the filter is off. See plugins/plugin_utils/_egress/plan.py for __router_egress.
 __router_has_egress: "{{ __router_wanted.egress != '' }}"
-__router_egress: "{{ __router_wanted.egress | from_json | evernat.aws.egress_plan(__router_client_groups) }}"
+__router_egress: "{{ __router_wanted.egress | from_json | evernat.aws.egress_plan(__router_client_groups) if __router_has_egress else {} }}"
 __router_client_groups: "{{ (__router_plan.assigned or __router_plan.services) + [__router_plan.shared] }}"
 __router_egress_rules: /etc/evernat/egress.rules
 __router_egress_policy: /etc/evernat/egress.json

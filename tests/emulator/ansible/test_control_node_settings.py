@@ -30,7 +30,7 @@ NODE = {
     "__router_flows": 65536,
 }
 CLUSTERS = {
-    "floating_eni": (EXISTING, {**SETTINGS, **FENCED}),
+    "floating_eni": (EXISTING, {**SETTINGS, **FENCED, "monitoring_webhook_token": "20270105"}),
     "multi_az": (ZONES, {**NAT64, "router_egress": EGRESS}),
 }
 # The header is Ansible's former default. Only ansible-core 2.18 has the choice of jinja2_native.
@@ -72,6 +72,7 @@ def test_a_colleague_writes_the_same_files(installed: Path, tmp_path: Path, clus
     own = files_of_node(installed, tmp_path / "own", cluster, "", {"PYTHONHASHSEED": "1"})
     files = {file["path"]: file.get("content") for call in own for file in call.get("files", ())}
     assert "#\n# Ansible managed\n#\n" in files["/etc/corosync/corosync.conf"]
+    assert [path for path, content in files.items() if not isinstance(content, str | None)] == []
     assert any("cibadmin" in call.get("patch", "") for call in own)
 
     colleagues = files_of_node(installed, tmp_path / "colleague", cluster, COLLEAGUES_SETTINGS, COLLEAGUES_ENVIRONMENT)

@@ -49,7 +49,6 @@
         if_exists: "{{ '/' if __cluster_wanted.session_manager else '/etc/systemd/system/evernat-session-manager.timer' }}"
   vars:
     __cluster_has_window: "{{ __cluster_wanted.maintenance_window | trim != '' }}"
-    __cluster_patching:
-      window: "{{ __cluster_wanted.maintenance_window | trim }}"
-      boot: "{{ __cluster_wanted.boot }}"
-      boot_timeout: "{{ __cluster_wanted.boot_timeout }}"
+    # One expression, or the number's type would depend on the version of ansible-core and on jinja2_native.
+    __cluster_patching: >-
+      {{ {'window': __cluster_wanted.maintenance_window | trim, 'boot': __cluster_wanted.boot, 'boot_timeout': __cluster_wanted.boot_timeout} }}
