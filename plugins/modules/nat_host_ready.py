@@ -11,15 +11,18 @@ version_added: 0.2.0
 short_description: (internal) Wait until a new host can be configured
 description:
   - Waits until the host is reachable, then waits for cloud-init until at most ten minutes after boot.
+  - If the host reboots in that time, or schedules a reboot within five minutes, waits until it is back.
   - Also waits at most one minute for cloud-init to configure a newly attached network interface.
   - The task warns if cloud-init ends with an error, and fails if the host cannot be reached.
+  - It also fails if the host refuses the SSH key for a minute. If the role C(evernat.aws.provision) has just launched
+    the host with user data, which may install the key, it only warns at that point, and waits until O(timeout).
   - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
 extends_documentation_fragment: evernat.aws._attributes.host
 options:
   timeout:
-    description: The seconds to wait for the host to become reachable.
+    description: The seconds to wait for the host to become reachable, at first and after a reboot.
     type: int
     default: 300
 """

@@ -27,6 +27,9 @@ from typing import Any
 Settings = Mapping[str, Any]
 
 FIRST_FWMARK = 70  # firewall mark for the client packets of the first service; further services count up
+# Host variables that the provision role sets for the action nat_host_ready, where they apply.
+IS_STOPPED = "__provision_is_stopped"  # in check mode, which starts no instance
+USER_DATA_BEGAN = "__provision_user_data_began"  # the launch time, in ISO 8601
 # Keys of an entry in `nodes`. The ENI, egress IP and client keys apply only to the per-zone topology.
 NODE_KEYS = ("name", "address", "second_address", "instance_id", "zone", "node_id")
 INTERFACE_KEYS = ("interface_id", "mac_address", "private_ips", "subnet_cidr")

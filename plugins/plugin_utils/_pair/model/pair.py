@@ -724,15 +724,24 @@ class Pair(ABC):
             {
                 "name": name,
                 "ansible_host": address,
-                "variables": host_vars.variables(document, name),
+                "variables": {**host_vars.variables(document, name), **self._boot_variables(name)},
             }
             for name in self.host_names
             if (address := self.address_of(name))
         ]
 
+    def _boot_variables(self, host: str) -> dict[str, str]:
+        if not self.wanted["user_data"]:
+            return {}
+        return {host_vars.USER_DATA_BEGAN: str(self.instances[host]["LaunchTime"])}
+
 
 def is_live(instance: JsonObject) -> bool:
     return instance["State"]["Name"] in LIVE_STATES
+
+
+def is_stopped(instance: JsonObject) -> bool:
+    return instance["State"]["Name"] in ("stopping", "stopped")
 
 
 def replaces_hosts(wanted: JsonObject) -> bool:
