@@ -13,7 +13,7 @@ evernat_pairs:
       provision_route_table_tags: {Name: private-1b}
   vars:
     provision_vpc_tags: {Name: main}
-    provision_failover: elastic_ip  # cannot be changed later: omit it for clusters that were created without it
+    provision_failover: elastic_ip  # cannot be changed later
 
 # Node variables (router_..., cluster_...) for all clusters. To set them for one cluster, use its group, such as evernat_nat_1a.
 evernat_hosts:

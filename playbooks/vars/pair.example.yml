@@ -9,7 +9,7 @@ provision_subnet_id: subnet-0123456789abcdef0        # public subnet for the ins
 provision_route_table_ids: [rtb-0123456789abcdef0]   # client route tables; their 0.0.0.0/0 will point to the cluster
 
 # The failover method cannot be changed later. elastic_ip is the faster one. Use floating_eni, the default, if you need
-# a fixed private IP, several Elastic IPs or a shared VPC, or if your cluster was created without this setting.
+# a fixed private IP, several Elastic IPs or a shared VPC.
 provision_failover: elastic_ip
 
 # Optional settings, with their defaults in brackets.

@@ -32,7 +32,7 @@ module "vpc" {
 
 module "nat" {
   source   = "../.."
-  failover = "elastic_ip" # cannot be changed later: omit it for a cluster that was created without it
+  failover = "elastic_ip" # cannot be changed later
   zones = {
     a = {
       subnet_id    = module.vpc.public_subnets[0]
