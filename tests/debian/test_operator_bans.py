@@ -4,60 +4,37 @@
 
 from __future__ import annotations
 
-import subprocess
 from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
 
-from tests.support import local_playbook
+from tests.support.cib_file import CibFile, render
+from tests.support.local_playbook import multi_az
 
-EMPTY_CIB = """<cib crm_feature_set="3.15.0" validate-with="pacemaker-3.8" admin_epoch="0" epoch="0" num_updates="0">
-<configuration><crm_config/><nodes>
-<node id="1" uname="nat-a"/><node id="2" uname="nat-b"/><node id="3" uname="nat-c"/>
-</nodes><resources/><constraints/></configuration><status/></cib>"""
 LIFETIME = ("--lifetime", "PT1H")
-
-
-def render(folder: Path, names: list[str], *options: str) -> str:
-    """Return the script that nat-b would run, with its temporary files in the folder."""
-    write = {"ansible.builtin.template": {"src": "cib.sh.j2", "dest": f"{folder}/cib.sh"}}
-    tasks = [local_playbook.entry_point("cluster", "check_settings"), write]
-    local_playbook.run(folder, local_playbook.multi_az(names), tasks, *options)
-    return (folder / "cib.sh").read_text().replace("/run/evernat-cib", f"{folder}/cib")
 
 
 @pytest.fixture(scope="module")
 def scripts(tmp_path_factory):
-    three = ["nat-a", "nat-b", "nat-c"]
+    three = multi_az(["nat-a", "nat-b", "nat-c"])
     return {
         "three nodes": render(tmp_path_factory.mktemp("three"), three),
-        "two nodes": render(tmp_path_factory.mktemp("two"), three[:2]),
+        "two nodes": render(tmp_path_factory.mktemp("two"), multi_az(["nat-a", "nat-b"])),
         "a new nat-b": render(tmp_path_factory.mktemp("new"), three, "-e", "__cluster_is_replacement=true"),
     }
 
 
-class Cib:
-    """The configuration of a cluster with three nodes, in a file."""
+class Cib(CibFile):
+    """The configuration of a cluster with three nodes."""
 
     def __init__(self, environment: dict[str, str], file: Path, scripts: dict[str, str]) -> None:
-        self._environment = {**environment, "CIB_file": str(file)}
-        self._file = file
+        super().__init__(environment, file, ["nat-a", "nat-b", "nat-c"])
         self._scripts = scripts
-        file.write_text(EMPTY_CIB)
         self.configure("three nodes")
 
-    def run(self, *argv: str, text: str = "", codes: tuple[int, ...] = (0,)) -> str:
-        done = subprocess.run(argv, input=text, env=self._environment, capture_output=True, text=True, timeout=60)
-        assert done.returncode in codes, done.stderr
-        return done.stdout
-
     def configure(self, script: str) -> bool:
-        """Return whether the script changed the CIB."""
-        patch = self.run("sh", "-c", self._scripts[script], codes=(0, 1))
-        if patch:
-            self.run("cibadmin", "--patch", "--xml-pipe", text=patch)
-        return bool(patch)
+        return self.apply(self._scripts[script])
 
     def ban(self, resource: str, host: str, *options: str) -> None:
         self.run("crm_resource", "--resource", resource, "--ban", "--node", host, *options)
@@ -67,7 +44,7 @@ class Cib:
         self.run("cibadmin", "--create", "--scope", "constraints", "--xml-text", xml)
 
     def constraints(self, *prefixes: str) -> list[str]:
-        names = [each.attrib["id"] for each in ElementTree.parse(self._file).iterfind(".//rsc_location")]
+        names = [each.attrib["id"] for each in ElementTree.parse(self.file).iterfind(".//rsc_location")]
         return [name for name in names if name.startswith(prefixes)]
 
 

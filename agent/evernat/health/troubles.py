@@ -240,6 +240,18 @@ def _missing_daemons(snapshot: Snapshot) -> Iterator[Trouble]:
         yield trouble
 
 
+def _preference(pair: Cluster, name: str) -> Trouble:
+    """Describe the constraint of `crm_resource --move --node`, whose score outweighs a switchover, but not `barred`."""
+    what = pair.service.what
+    if name == pair.holder:
+        effect = f"prevents a switchover of {what}"
+    elif name in pair.hosts:  # a node that joins is not barred until its watcher runs
+        effect = f"does not move {what} now, but can when {name} restarts"
+    else:
+        effect = f"has no effect, because {name} is not the standby for {pair.service.whom}"
+    return Trouble("by-hand", name, f"{name} is preferred by crm_resource, which {effect}")
+
+
 def _cluster_troubles(pair: Cluster, snapshot: Snapshot) -> Iterator[Trouble]:
     what = pair.service.what
     if not pair.holder and not snapshot.is_served_elsewhere and not _is_still_here(pair, snapshot):
@@ -256,8 +268,8 @@ def _cluster_troubles(pair: Cluster, snapshot: Snapshot) -> Iterator[Trouble]:
         else:
             remedy = f"if it is no longer needed, run cibadmin --delete --xpath \"//rsc_location[@id='{constraint}']\""
             yield Trouble("by-hand", name, f"{name} is kept from {what} by the constraint {constraint}", remedy)
-    for name in pair.preferred:
-        yield Trouble("by-hand", name, f"{name} is preferred by crm_resource, so {what} goes back to it")
+    if snapshot.at < pair.preferred_until:
+        yield from (_preference(pair, name) for name in pair.preferred)
     for name in pair.idle_fences:
         why = next((host.failed for host in pair.hosts.values() if host.failed.startswith(f"{name} ")), "")
         message = f"the fence device {name} does not run{f', because of {why}' if why else ''}"

@@ -8,6 +8,7 @@ shared ("floating") ENI, or one Elastic IP with its routes. The node that runs a
 
 from __future__ import annotations
 
+from datetime import datetime
 from xml.etree import ElementTree
 
 from _evernat_core.parsers import number
@@ -92,6 +93,7 @@ class Cluster:
     parameters: the OCF parameters of the service's resource.
     banned: the nodes that a constraint excludes, each with the constraint's ID.
     preferred: the nodes that a user has preferred with crm_resource.
+    preferred_until: when that preference expires (seconds since the epoch).
     fencing: the nodes with a pending fencing action.
     step: the start or stop in progress.
     accepts_move_requests: a constraint moves the service to the node that has the attribute `wanted`.
@@ -116,6 +118,7 @@ class Cluster:
         self.idle_fences: list[str] = []
         self.banned: dict[str, str] = {}
         self.preferred: list[str] = []
+        self.preferred_until = float("inf")
         self.accepts_move_requests = False
         self.has_alert_agent = False
         self.parameters: dict[str, str] = {}
@@ -162,7 +165,7 @@ def parse(monitor: str, cib: str, service: Service = FLOATING_ENI, own_name: str
         if not is_own_constraint(ban.get("id", ""), service.resource):
             cluster.banned.setdefault(ban.get("node", ""), ban.get("id", ""))
     rules = {rule.get("id", ""): rule for rule in config.iterfind(f".//rsc_location[@rsc='{service.resource}']")}
-    cluster.preferred = [rule.get("node", "") for name, rule in rules.items() if name.startswith(PREFER_ID_PREFIX)]
+    _read_preference(cluster, rules.get(f"{PREFER_ID_PREFIX}{service.resource}"))
     cluster.accepts_move_requests = f"{service.resource}-where-{WANTED}" in rules
     if f"{service.resource}-{HOME_ID_SUFFIX}" in rules:
         cluster.home = rules[f"{service.resource}-{HOME_ID_SUFFIX}"].get("node", "")
@@ -251,6 +254,25 @@ def _host(node: Element) -> Host:
     host.standby = _is(node, "standby")
     host.leaves = _is(node, "shutdown")
     return host
+
+
+def _read_preference(cluster: Cluster, constraint: Element | None) -> None:
+    """Read the constraint of `crm_resource --move --node`. With `--lifetime`, a rule has the node and the expiry."""
+    if constraint is None:
+        return
+    node = constraint.find(NODE_RULE_XPATH)
+    cluster.preferred = [constraint.get("node", "") if node is None else node.get("value", "")]
+    lifetime = constraint.find("rule/date_expression")
+    if lifetime is not None:
+        cluster.preferred_until = _parse_time(lifetime.get("end", ""))
+
+
+def _parse_time(text: str) -> float:
+    """Convert "2027-01-05 07:30:45Z" or "2027-01-05 08:30:45 +01:00" to seconds since the epoch, or else infinity."""
+    try:
+        return datetime.strptime(text.replace(" ", ""), "%Y-%m-%d%H:%M:%S%z").timestamp()
+    except ValueError:
+        return float("inf")
 
 
 def _read_options(cluster: Cluster, status: Element) -> None:

@@ -19,7 +19,7 @@ import pytest
 
 from evernat.cli import move
 from evernat.cli.move import Refused
-from evernat.health import snapshot
+from evernat.health import snapshot, troubles
 from evernat.health.snapshot import Snapshot
 from evernat.pacemaker import cluster, commands
 from evernat.state import moves
@@ -162,6 +162,8 @@ def test_a_preferred_old_host_would_get_it_back_and_maintenance_keeps_it_there()
     assert against(maintained)[0].startswith("Pacemaker is in maintenance mode")
     preferred.cluster.preferred = ["nat-c"]  # of three hosts
     assert against(preferred) == []
+    [problem] = troubles.find(preferred)
+    assert problem.message.startswith("nat-c is preferred by crm_resource, which has no effect")
 
 
 def failed(reason: str, call: int) -> str:
