@@ -7,6 +7,8 @@
 # that normally runs on nat-a. Without these variables, each egress IP returns to the node on which it normally runs.
 - name: Verify the cluster before starting
   ansible.builtin.import_playbook: verify.yml
+  vars:
+    __verify_replacement: false  # the images do not affect the switchover, and the last play checks them
 
 - name: Switch over
   hosts: evernat_hosts

@@ -8,3 +8,4 @@ bugfixes:
   - >-
     With ansible-core 2.18, the role ``router`` no longer fails without an egress filter, the filter's policy is valid JSON, and ``jinja2_native`` changes
     none of the nodes' files.
+  - "``switchover`` checks the images for automatic replacement once, after the switchover, instead of twice."

@@ -114,6 +114,13 @@ def test_blocking_forward_rules_change_no_node_and_stop_no_hand_over(
     assert ("Suspend the maintenance window" in tasks) == (code == 0)
 
 
+@pytest.mark.parametrize("playbook", ["switchover"])
+def test_a_switchover_checks_the_images_once(playbook: str, notes: Notes) -> None:
+    tasks = [note["task"] for note in notes(playbook)[:-1]]
+    assert tasks.count("Verify automatic replacement") == 1
+    assert tasks.count("Read the disk revision of each node") == 2  # once on each node
+
+
 @pytest.mark.parametrize("playbook", TRIALS)
 def test_trial_tasks(playbook: str, notes: Notes) -> None:
     _judge(playbook, notes)
