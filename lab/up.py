@@ -3,6 +3,7 @@
 """Start a lab for trying out playbooks: an account with a VPC, a client, an internet and the installed collection.
 
 Runs until Ctrl-C, or with --detach until --down. Prints how to run a command as the operator of that account.
+At its end, the lab saves the instances' journals and the AWS calls in lab/out/NAME/TIME.
 """
 
 from __future__ import annotations
@@ -16,17 +17,20 @@ import signal
 import subprocess
 import sys
 import threading
+import time
 from pathlib import Path
 
 from lab.hosts.errors import HostError
 from lab.hosts.wait import wait_until
 from lab.lab import OUT, RUN, Lab, LabError, LabSettings, lock, purge
+from lab.logs import save_logs
 from lab.pair import Pair
 from lab.profiles import PROFILES, Profile
 from lab.vpc.fabric import SERVER_ADDRESSES
 
 UP_LIMIT = DOWN_LIMIT = 900.0  # seconds, enough for a busy machine
 COMMANDS = ("ansible", "ansible-galaxy", "ansible-inventory", "ansible-playbook")
+SAVED = "The instances' journals and the AWS calls are in"
 
 
 def operator_script(lab: Lab) -> str:
@@ -74,6 +78,8 @@ def stay(settings: LabSettings, profile: Profile) -> None:
               f"  ip netns exec {client} ping {SERVER_ADDRESSES[0]}\n"
               f"Ctrl-C removes everything.", flush=True)  # fmt: skip
         ended.wait()
+        folder = save_logs(lab, time.strftime("%Y-%m-%dT%H-%M-%S"))
+        print(f"{SAVED} {folder}.", flush=True)
 
 
 def running_pid(name: str) -> int | None:
@@ -122,6 +128,7 @@ def down(name: str) -> None:
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, signal.SIGTERM)
         wait_until(f"the lab {name} is gone", lambda: not running_pid(name), DOWN_LIMIT, lambda: f"pid {pid}")
+        print(f"{SAVED} the newest folder of {OUT / name}.")
     with lock(name):  # another lab of this name may have started meanwhile
         purge(name)
         (RUN / f"{name}.lock").unlink()

@@ -11,7 +11,7 @@ from collections.abc import Generator
 import pytest
 
 from lab.lab import Lab
-from tests.support.e2e.logs import save_logs
+from lab.logs import save_logs
 from tests.support.e2e.names import WORKER, purge_labs_of_this_run
 
 

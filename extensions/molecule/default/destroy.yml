@@ -9,3 +9,9 @@
       ansible.builtin.command:
         argv: ["{{ playbook_dir }}/../../../lab/up", --name, molecule, --down]
         removes: /run/evernat-lab/molecule
+      register: lab_down
+
+    - name: Show where the journals are
+      ansible.builtin.debug:
+        msg: "{{ lab_down.stdout }}"
+      when: lab_down is changed

@@ -11,9 +11,9 @@ from typing import Any
 from lab import migration
 from lab.hosts.host import Host
 from lab.lab import Delays, Lab, LabSettings
+from lab.logs import save_logs
 from lab.migration import Observation
 from lab.pair import Pair
-from tests.support.e2e.logs import save_logs
 from tests.support.e2e.migration_manual import ADDRESS, GATEWAY, Manual
 from tests.support.e2e.names import lab_name
 

@@ -14,9 +14,9 @@ from lab.aws import AwsSettings
 from lab.cluster import wait_for
 from lab.hosts import image
 from lab.lab import Lab, LabError, LabSettings
+from lab.logs import save_logs
 from lab.services import Services
 from lab.vpc.traffic import Traffic, TrafficSettings
-from tests.support.e2e.logs import save_logs
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.terraform.signed_repository import signed_repository
 from tests.support.terraform.tofu import MODULE_DIRECTORIES, copy_module, tofu
