@@ -35,6 +35,9 @@
   any_errors_fatal: true
   vars:
     __configure_is_terraform: "{{ __configure_wanted.cluster.managed_by == 'terraform' }}"
+    # Each role expects its validated variables under these names.
+    __router_wanted: "{{ __configure_wanted.router }}"
+    __cluster_wanted: "{{ __configure_wanted.cluster }}"
   tasks:
     # nat_pair_parts also derives this node's role variables from the inventory, and returns them as `variables`.
     - name: Validate the settings before making changes
@@ -106,6 +109,8 @@
     - name: Configure NAT routing
       ansible.builtin.import_role:
         name: evernat.aws.router
+        tasks_from: setup
+        public: true
         rolespec_validate: false
       when: __router_forward.rc | default(0) == 0  # only Terraform's hand_over continues after that check has failed
       tags: [router]
@@ -113,6 +118,8 @@
     - name: Configure the cluster
       ansible.builtin.import_role:
         name: evernat.aws.cluster
+        tasks_from: setup
+        public: true
         rolespec_validate: false
       tags: [cluster]
 

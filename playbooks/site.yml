@@ -18,10 +18,10 @@
     - name: Create the AWS resources
       ansible.builtin.import_role:
         name: evernat.aws.provision
+        tasks_from: resources
         rolespec_validate: false
       vars:
         __provision_routes_come_last: true  # a later play sets the client routes
-        __provision_egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"
 
 # The provision role has added the instances to the group evernat_hosts. Without that group, '!all' skips the play.
 - name: Wait for the nodes
@@ -54,31 +54,21 @@
     ansible_become: false
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
   tasks:
-    - name: Read the egress filter for the preview
-      evernat.aws.role_settings:
-        role: router
-        is_lenient: true  # the first play has validated it
-      register: __site_preview
-      when: ansible_check_mode
-
     - name: Set the client routes
       ansible.builtin.import_role:
         name: evernat.aws.provision
-        tasks_from: routes
+        tasks_from: set_routes
         rolespec_validate: false
-      vars:
-        # Whether a node is ready for client traffic. One configured node is enough. With --limit, there may be none.
-        # __provision_result is the provision role's description of the cluster, from the first play.
-        __provision_is_served: >-
-          {{ __provision_result.hosts | map(attribute='name') | map('extract', hostvars, '__site_configured') | select('defined') | list | length > 0 }}
-        __provision_active_nodes: >-
-          {{ (__provision_result.hosts | map(attribute='name') | map('extract', hostvars, ['__site_status', 'stdout']) | select('defined')
-              | first | default('{}') | from_json).services | default([]) | items2dict('name', 'holder') }}
-        # The nodes have their validated router_egress as JSON. The preview of a new cluster has no nodes.
-        __provision_egress: >-
-          {{ __provision_result.hosts | map(attribute='name') | map('extract', hostvars, ['__site_wanted', 'router', 'egress']) | select('defined') | list }}
-        __provision_filter: "{{ __provision_egress[0] | default('{}', true) | from_json if __provision_egress else __site_preview.egress | default({}) }}"
-        __provision_is_filtered: "{{ __provision_filter.mode | default('') == 'enforce' }}"
+
+    # add_host runs only once per play, so it loops over the nodes of all clusters.
+    - name: Update the inventory for route tables that have changed their egress IP
+      ansible.builtin.add_host: "{{ item.variables | combine({'name': item.name, 'groups': '__evernat_moved', '__provision_cutover': []}) }}"
+      loop: >-
+        {{ ansible_play_hosts | map('extract', hostvars) | selectattr('__provision_result.moving_route_table_ids', 'defined')
+           | selectattr('__provision_result.moving_route_table_ids') | map(attribute='__provision_routed.hosts') | flatten if not ansible_check_mode else [] }}
+      loop_control:
+        label: "{{ item.name }}"
+      changed_when: false
 
 # Every node has served the clients that change their egress IP. Now that their routes have moved, they get only the new one.
 - name: Configure the nodes for the moved route tables
@@ -125,19 +115,6 @@
   become_method: ansible.builtin.sudo
   gather_facts: false
   tasks:
-    # An alarm that finds no data fires at once. CloudWatch takes up to two minutes to show a new metric.
-    - name: Wait until CloudWatch has this node's health
-      ansible.builtin.command: /usr/local/bin/evernat status --json
-      register: __site_health
-      changed_when: false
-      until: __site_alarms.established | default(false)
-      failed_when: not __site_alarms.established | default(false)
-      retries: 24
-      delay: 10
-      when: __site_wanted.monitoring.alarm_topic_arn | default('') != ''
-      vars:
-        __site_alarms: "{{ (__site_health.stdout | default('{}', true) | from_json).alarms | default({}, true) }}"
-
     - name: Resume the maintenance window
       ansible.builtin.import_role:
         name: evernat.aws.cluster
@@ -159,11 +136,6 @@
         name: evernat.aws.provision
         tasks_from: alarms
         rolespec_validate: false
-      vars:
-        # Whether all nodes have passed the wait above.
-        __provision_has_metrics: >-
-          {{ ansible_check_mode or __provision_result.hosts | map(attribute='name') | map('extract', hostvars, '__site_health') | select('defined')
-             | select('succeeded') | list | length == __provision_result.hosts | length }}
 
 - name: Report the result
   hosts: "{{ groups.evernat_pairs | default(['localhost'], true) }}"

@@ -4,6 +4,10 @@
 - name: "Configure NAT routing: {{ kind.name }}"
   ansible.builtin.include_role:
     name: evernat.aws.router
+    tasks_from: "{{ entry_point }}"
+  loop: [preflight, setup]  # without what main does for a cluster that runs
+  loop_control:
+    loop_var: entry_point
   vars:
     router_firewall: "{{ kind.firewall | default('iptables') }}"
     router_services: "{{ kind.services | default([]) }}"

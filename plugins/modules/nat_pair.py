@@ -37,6 +37,13 @@ options:
       - The default follows the variable C(provision_put_routes).
     type: str
     choices: [with, without, only]
+  in_user_playbook:
+    description:
+      - Whether to refuse what a user's playbook cannot complete. That is a strategy that lacks C(add_host), a change
+        for which the nodes must be configured twice, or a cutover before they are configured.
+    type: bool
+    default: false
+    version_added: 0.8.0
   is_served:
     description: Whether a node is ready for client traffic. If not, the task fails before it changes a route.
     type: bool

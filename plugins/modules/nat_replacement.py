@@ -35,6 +35,12 @@ options:
     description: Change nothing, and warn about each instance that would not be replaced in its current state.
     type: bool
     default: false
+  disks:
+    description:
+      - The result of M(evernat.aws.nat_host_revision) for each node, by name.
+      - By default, the variable C(evernat_revision) of each node.
+    type: dict
+    version_added: 0.8.0
 seealso:
   - module: evernat.aws.nat_host_revision
 """

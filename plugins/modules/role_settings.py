@@ -44,6 +44,11 @@ options:
     type: bool
     default: false
     version_added: 0.8.0
+  needs_all_nodes:
+    description: Fail if C(serial) or the strategy lets the play run the nodes of a cluster at different times.
+    type: bool
+    default: false
+    version_added: 0.8.0
 extends_documentation_fragment: evernat.aws._attributes.host
 """
 

@@ -86,14 +86,16 @@ def test_the_spec_matches_the_defaults(role: str) -> None:
     options = {name: option for spec in specs(role).values() for name, option in spec["options"].items()}
     defaults = load(ROLES / role / "defaults" / "main.yml")
     required = {name for name, option in options.items() if option.get("required")}
-    assert set(options) - required == set(defaults)
+    # Ansible's validation rejects null as none of the choices, so such an option is unset by having no default.
+    unset = {name for name, option in options.items() if "choices" in option and defaults.get(name) is None}
+    assert set(options) - required - unset == set(defaults)
     assert required.isdisjoint(defaults)
     for name, option in options.items():
         assert name.startswith(f"{role}_")
         assert option["description"]
         if "default" in option:
             assert defaults[name] == option["default"], name
-        elif name not in required:
+        elif name not in required | unset:
             # An empty one is none: the description says what holds then.
             is_told = defaults[name] in ("", [], None) or "{{" in defaults[name]
             assert is_told, f"{name} has a fixed default that the spec does not tell"

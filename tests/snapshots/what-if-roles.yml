@@ -284,9 +284,9 @@ the cluster's exporter and CloudWatch alone:
 # --- provision
 only one host was configured:
   role: provision
-  with: {__provision_result: {hosts: [{name: nat-a}, {name: nat-b}]}}
-  peer: {__site_configured: {}}
-  shows: [playbooks/site.yml: Set the client routes]
+  with: {__provision_result: {hosts: [{name: nat-a}, {name: nat-b}]}, __provision_alarm_settings: {alarm_topic_arn: arn}}
+  peer: {__cluster_forwarding: {}, inventory_hostname: nat-b}
+  shows: [__provision_configured_nodes, set_routes.yml: Point the client default routes to the cluster, alarms.yml: Create the CloudWatch alarms]
 the hosts look for drift each second:
   role: provision
   with: {cluster_check_interval: 1}
@@ -316,9 +316,9 @@ the owner of the VPC was asked for the routes:
     groups: {all: []}
   peer: {__provision_routed: {owners_part: Ask the owner.}}
   shows: [verify.yml: Verify the cluster in AWS, inventory.yml: Add the instances to the inventory]
-a user's own playbook puts the routes:
+a user's own playbook puts the routes first:
   role: provision
-  shows: [routes.yml: Point the client default routes to the cluster]
+  shows: [__provision_configured_nodes, set_routes.yml: Point the client default routes to the cluster]
 only the second of two pairs has something to remove:
   role: provision
   with: {__provision_removal: {goes: []}, __provision_wait: "10"}

@@ -9,4 +9,7 @@
     - name: Create the AWS resources
       ansible.builtin.import_role:
         name: evernat.aws.provision
+        tasks_from: resources
         rolespec_validate: false
+      vars:
+        verify_egress_url: ""

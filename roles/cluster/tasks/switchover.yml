@@ -4,8 +4,12 @@
 # Entry point switchover: move client traffic to the standby. Used by the playbooks switchover and upgrade.
 # The caller verifies the cluster first. If a node failed verification and dropped out of the play, the switchover is refused.
 # From vars/main.yml: __cluster_move_command runs `evernat move`, __cluster_new_host is the target node, and __cluster_absent lists the failed nodes.
-- name: Read the settings
-  ansible.builtin.import_tasks: read_move_settings.yml
+- name: Read the settings of the switchover
+  evernat.aws.role_settings:
+    role: cluster
+    is_lenient: true  # no validation may stop a switchover
+    needs_all_nodes: true  # or they would not agree on the one that runs it
+  register: __cluster_move_settings
 
 - name: Run the switchover
   evernat.aws.nat_host_move:

@@ -11,7 +11,7 @@ provision_subnet_tags: {}
 provision_route_table_ids: []
 provision_route_table_tags: {}
 provision_network: {}  # a VPC to create, instead of an existing one
-provision_failover:  # unset: floating_eni, unless provision_hosts has route_table_ids
+# provision_failover is unset: floating_eni, unless provision_hosts has route_table_ids. Ansible would reject null as none of its choices.
 provision_eni_ip: ""
 provision_eni_ip_count: 1
 provision_elastic_ips: []

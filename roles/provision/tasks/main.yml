@@ -1,11 +1,20 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Default entry point of the provision role: create or update a NAT cluster's AWS resources, and remove instances that are marked absent.
+# Default entry point of the provision role, for a user's playbook: create or update a NAT cluster's AWS resources, and wait for its instances.
 - name: Create the AWS resources
-  ansible.builtin.import_tasks: create.yml
+  ansible.builtin.import_tasks: resources.yml
+  vars:
+    __provision_in_user_playbook: true
 
-# __provision_result is the result of create.yml. Its key `leaving` names the nodes that are marked absent.
-- name: Remove nodes from the cluster
-  ansible.builtin.include_tasks: remove_nodes.yml
-  when: __provision_result.leaving | default([]) | length > 0
+# The next play may gather facts or run the user's tasks at once. The role router reports a node that stays unreachable, and goes on with its peer.
+- name: Wait for new instances
+  evernat.aws.nat_host_ready:
+    timeout: 120
+  loop: "{{ __provision_node_names }}"
+  when: __provision_result is changed and not ansible_check_mode
+  failed_when: false
+  delegate_to: "{{ item }}"
+  vars:
+    ansible_connection: "{{ __provision_node_connection }}"
+    ansible_become: false

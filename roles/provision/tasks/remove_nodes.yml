@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Drain and terminate the instances that have `state: absent` in provision_hosts. Included by main.yml.
+# Drain and terminate the instances that have `state: absent` in provision_hosts. Included by resources.yml.
 # Draining moves a node's Elastic IPs to other nodes. It comes first, because a node that shuts down gives them up before another may take over.
 # __provision_result is the result of create.yml: `leaving` names the nodes to remove, and `hosts` lists the remaining ones.
 - name: Drain the nodes to be removed

@@ -61,7 +61,7 @@ def test_only_what_is_meant_is_changed(sites: tuple[Site, Site], release: str, h
         for name, zone in zip("ab", old.account.zones)
     ]
     wanted: dict[str, Any] = {**dict.fromkeys(OF_ONE_INTERFACE), "provision_hosts": hosts} if has_services else {}
-    old.provision(**wanted)
+    old.provision(entry_point="main", **wanted)
     mark = new.aws.calls.mark()
     new.provision(**wanted)
     meant = {
@@ -97,7 +97,7 @@ def test_its_bypass_can_be_redirected_and_ended(sites: tuple[Site, Site], has_ga
         options = ("provision_name=nat", f"bypass_subnet_ids={second.public_subnet_id}", *options)
         return new.operator.playbook("evernat.aws.bypass", "-e", " ".join(options), check=check).output
 
-    old.provision(provision_replace_hosts=False)
+    old.provision(entry_point="main", provision_replace_hosts=False)
     [eni] = targets()
     ec2.attach_network_interface(NetworkInterfaceId=eni, InstanceId=min(old.aws.snapshot().instances), DeviceIndex=1)
     ec2.create_route(RouteTableId=tables[1], DestinationCidrBlock="0.0.0.0/0", NetworkInterfaceId=eni)

@@ -24,7 +24,7 @@ PATH_TARGETS = f"{SERVER_ADDRESSES[0]}:80,{CHECK_IP_NAME}:443"
 MOVE_SECONDS = 20
 TOOLS = ("systemctl", "crm_attribute", "crm_resource", "crm_standby", "evernat-router")
 UNIT_SECONDS = 120.0  # Pacemaker first stops its resources
-OVERRIDE = "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"  # from the role's README
+OVERRIDE = "corosync-cmapctl -s quorum.cancel_wait_for_all u8 1"  # from the runbook
 OTHER_KEY = """
 cp --preserve /etc/corosync/authkey /etc/corosync/authkey.own
 head -c 192 /dev/urandom | base64 --wrap=0 >/etc/corosync/authkey

@@ -8,11 +8,11 @@
   gather_facts: false
   vars:
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
-    __provision_egress_url: "{{ verify_egress_url }}"
   tasks:
     - name: Create the AWS resources
       ansible.builtin.import_role:
         name: evernat.aws.provision
+        tasks_from: "{{ entry_point | default('resources') }}"  # main would wait for SSH
         rolespec_validate: false
 
     - name: Say which nodes the cluster gets

@@ -20,5 +20,5 @@
     - name: Configure automatic replacement
       ansible.builtin.import_role:
         name: evernat.aws.provision
-        tasks_from: replacement
+        tasks_from: images
         rolespec_validate: false

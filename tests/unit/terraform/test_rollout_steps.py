@@ -35,10 +35,11 @@ def test_failback_is_suspended_until_a_failed_change_is_rolled_back(
 
 
 @pytest.mark.parametrize(
-    "file", ["playbooks/site_nodes.yml", "playbooks/configure.yml", "roles/cluster/tasks/upgrade.yml"]
+    "files", ["roles/cluster/tasks/*_change.yml", "playbooks/configure.yml", "roles/cluster/tasks/upgrade.yml"]
 )
-def test_the_playbooks_use_the_same_marker(file: str) -> None:
-    assert (ROOT / file).read_text().count(f"path: {change_marker.MARKER_FILE}\n") == 2
+def test_the_playbooks_use_the_same_marker(files: str) -> None:
+    text = "".join(file.read_text() for file in ROOT.glob(files))
+    assert text.count(f"path: {change_marker.MARKER_FILE}\n") == 2
 
 
 def test_the_role_takes_over_the_files_that_leave_the_eni_unmanaged() -> None:
