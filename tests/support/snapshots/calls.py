@@ -150,7 +150,9 @@ class Account:
         kind = importlib.import_module(f"{ACTIONS}.{name}").ActionModule
         action = kind(task, connection, None, LOADER, Templar(LOADER, variables=variables), None)
         action._apis = self._apis
-        action._display = SimpleNamespace(display=lambda text: self._lines.append(self._numbered(f"  says {text}")))
+        action._display = SimpleNamespace(
+            display=lambda text, **_stream: self._lines.append(self._numbered(f"  says {text}"))
+        )
         result: dict[str, Any] = action.run(task_vars=variables)
         for key, value in sorted(result.items()):
             self._tell(key, value)

@@ -267,7 +267,7 @@ class Scene:
         assert stand_ins.get(name, {}).keys() <= vars(sys.modules[action]).keys()  # or the real function would run
         vars(sys.modules[action]).update(stand_ins.get(name, {}))
         handler.request, handler._discover = ask, look
-        handler._display = SimpleNamespace(display=lambda text: note({"says": text}))
+        handler._display = SimpleNamespace(display=lambda text, **_stream: note({"says": text}))
 
 
 def _machine(name: str, state: str) -> dict[str, Any]:
