@@ -14,3 +14,4 @@ bugfixes:
   - On Debian 13, a refused SSH key is no longer blamed on the security group.
   - The first ``site`` or ``configure`` waits for a reboot at the end of the user data.
   - The status says what ``crm_resource --move --node`` does. With ``--lifetime``, it names the node, and an expired preference no longer blocks a switchover.
+  - With a stopped instance, ``site --check`` previews the other nodes and warns, instead of failing after five minutes.

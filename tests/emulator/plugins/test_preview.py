@@ -5,10 +5,13 @@
 from __future__ import annotations
 
 import re
+import time
 
 import pytest
+from ansible_collections.evernat.aws.plugins.action.nat_host_ready import may_run_user_data
 
 from tests.support.snapshots.gateways import TOPOLOGIES, Gateways, Interruption, account, aws
+from tests.support.snapshots.pairs import instance
 
 __all__ = ["account", "aws"]
 
@@ -135,3 +138,32 @@ def test_every_node_serves_a_table_that_changes_its_egress_ip_until_its_route_ha
     assert during["moving_route_table_ids"] == [account.tables[2], account.tables[1]]
     for key in networks:
         assert (servers(during, key), servers(after, key)) == (["nat-a", "nat-b", "nat-c"], ["nat-b"])
+
+
+@pytest.mark.parametrize("topology", ["elastic_ip", "floating_eni"])
+def test_a_preview_does_not_connect_to_a_stopped_instance(account: Gateways, topology: str) -> None:
+    account.set(replace_hosts=True)  # so that a stopped instance keeps its address
+    account.build(topology)
+    account.ec2.stop_instances(InstanceIds=[instance(account, "nat-b")])
+
+    def is_marked(result: dict) -> dict[str, bool]:
+        return {host["name"]: "__provision_is_stopped" in host["variables"] for host in result["hosts"]}
+
+    preview = account.site(is_check=True)
+    assert "start nat-b, which is stopped" in preview["steps"]
+    assert is_marked(preview) == {"nat-a": False}
+    assert sum(text.startswith("nat-b is stopped, so the preview leaves out") for text in preview["warnings"]) == 1
+
+    account.variables["groups"] = {"evernat_hosts": ["nat-a", "nat-b"]}
+    assert is_marked(account.site(is_check=True)) == {"nat-a": False, "nat-b": True}
+    for result in (account.site(), account.site(is_check=True)):
+        assert is_marked(result) == {"nat-a": False, "nat-b": False}
+        assert "is stopped" not in " ".join(result["warnings"])
+
+
+def test_the_nodes_with_user_data_get_their_launch_time(account: Gateways) -> None:
+    account.describe("elastic_ip")
+    account.set(user_data="#!/bin/sh\nadduser ops\n")
+    assert [may_run_user_data(host["variables"], time.time()) for host in account.site()["hosts"]] == [True, True]
+    account.set(user_data="")
+    assert [may_run_user_data(host["variables"], time.time()) for host in account.site()["hosts"]] == [False, False]

@@ -217,3 +217,11 @@ def test_a_host_that_keeps_rebooting_fails() -> None:
 def test_a_stopped_host_fails_a_preview_without_an_attempt() -> None:
     waiting = action(nat_host_ready.ActionModule, [], is_check=True)
     assert waiting.run(task_vars={**HOST, "__provision_is_stopped": True})["msg"].startswith("nat-a is stopped")
+
+
+def test_a_delegated_wait_uses_the_variables_of_the_node(clock: VirtualClock) -> None:
+    waiting = action(nat_host_ready.ActionModule, Sshd(clock))
+    waiting._task.delegate_to = "nat-a"
+    node = {**HOST, "__provision_user_data_began": str(datetime.fromtimestamp(clock.time(), timezone.utc))}
+    result = waiting.run(task_vars={"inventory_hostname": "localhost", "hostvars": {"nat-a": node}})
+    assert (clock.now(), result["msg"].startswith("nat-a answers at 203.0.113.8")) == (300, True)
