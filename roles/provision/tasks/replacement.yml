@@ -2,6 +2,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Entry point replacement, for a user's playbook: have Auto Scaling replace a failed NAT instance from an image of its current disk.
+- name: Read the settings of the replacement
+  evernat.aws.role_settings:
+    role: provision
+    is_lenient: true  # the last task validates them
+  register: __provision_image_settings
+
 - name: Find the instances
   ansible.builtin.include_tasks: hosts.yml
   when: __provision_result is not defined
@@ -15,7 +21,7 @@
   delay: 2
   failed_when: __provision_disks is failed and not ansible_check_mode  # in check mode, the node may not be configured yet
   loop: "{{ __provision_configured_nodes or __provision_node_names }}"  # with --limit, only the former
-  when: __provision_result.hosts[0].variables.cluster_hosts_replaced | default(false)
+  when: __provision_image_settings.replace_hosts and __provision_image_settings.fencing != 'aws'
   delegate_to: "{{ item }}"
   become: true
   become_user: root
