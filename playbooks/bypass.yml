@@ -5,7 +5,7 @@
 # For a Terraform cluster, pass its inventory with -i, or only -e provision_name=NAME. No instance has to run.
 # "Bypass the cluster" in docs/troubleshooting.md has the variables and the way back.
 - name: Bypass the cluster
-  hosts: "{{ groups.evernat_pairs | default(['localhost'], true) }}"
+  hosts: "{{ query('evernat.aws.clusters') }}"
   strategy: ansible.builtin.linear
   timeout: 0
   gather_facts: false

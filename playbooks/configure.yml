@@ -62,9 +62,12 @@
       tags: [always, check]
 
     - name: Check the settings
-      evernat.aws.role_settings:
+      evernat.aws.nat_host_preflight:
         roles: [router, cluster, monitoring]
+        skipped: "{{ ansible_skip_tags | list + (__configure_tags | reject('in', ansible_run_tags) | list if ansible_run_tags is subset(__configure_tags) else []) }}"
       register: __configure_wanted
+      vars:
+        __configure_tags: [router, cluster, monitoring, verify]
       tags: [always, check]
 
     - name: Check that each node has its NAT ENI for Elastic IP failover

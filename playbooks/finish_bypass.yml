@@ -4,7 +4,7 @@
 # Delete the NAT gateways and Elastic IPs that a bypass has created:  ansible-playbook evernat.aws.finish_bypass -e @pair.yml
 # It changes nothing while a route uses one of these gateways.
 - name: Finish the bypass
-  hosts: "{{ groups.evernat_pairs | default(['localhost'], true) }}"
+  hosts: "{{ query('evernat.aws.clusters') }}"
   strategy: ansible.builtin.linear
   timeout: 0
   gather_facts: false

@@ -6,7 +6,7 @@
 # Each play sets strategy, timeout, connection and become, because ansible.cfg may have other defaults.
 - name: Create the AWS resources
   # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.
-  hosts: "{{ groups.evernat_pairs | default(['localhost'], true) }}"
+  hosts: "{{ query('evernat.aws.clusters') }}"
   strategy: ansible.builtin.linear
   timeout: 0
   gather_facts: false
@@ -100,6 +100,7 @@
   vars:
     __verify_replacement: false  # it is configured next
     __verify_shows_status: false  # the last play does
+    __verify_may_skip: true  # as the other plays do, if --limit selects only unrelated hosts
 
 # The cluster works without it, and the images should be taken from verified nodes.
 - name: Configure automatic replacement

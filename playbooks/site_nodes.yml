@@ -27,7 +27,7 @@
         gather_subset: ["!all", "!min", distribution, hardware, network]
   tasks:
     - name: Check the settings
-      evernat.aws.role_settings:
+      evernat.aws.nat_host_preflight:
         roles: [router, cluster, monitoring]
       register: __site_wanted
 

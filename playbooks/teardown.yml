@@ -5,7 +5,7 @@
 # The playbook lists them and waits for teardown_wait seconds. It asks for no confirmation, so that it can run unattended.
 - name: Remove the cluster
   # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.
-  hosts: "{{ groups.evernat_pairs | default(['localhost'], true) }}"
+  hosts: "{{ query('evernat.aws.clusters') }}"
   strategy: ansible.builtin.linear
   timeout: 0
   gather_facts: false

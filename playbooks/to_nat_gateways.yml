@@ -4,7 +4,7 @@
 # Move a cluster's egress IPs and routes to new NAT gateways:  ansible-playbook evernat.aws.to_nat_gateways -e @pair.yml
 # The clients have no NAT while AWS creates the gateways. See "To NAT gateways" in docs/migration.md.
 - name: Replace the cluster with NAT gateways
-  hosts: "{{ groups.evernat_pairs | default(['localhost'], true) }}"
+  hosts: "{{ query('evernat.aws.clusters') }}"
   strategy: ansible.builtin.linear
   timeout: 0
   gather_facts: false

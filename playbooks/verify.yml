@@ -12,7 +12,9 @@
 
 - name: Verify the AWS resources
   # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.
-  hosts: "{{ groups.evernat_pairs | default(['localhost'], true) if __verify_is_needed | default(true) and 'evernat_preexisting' not in groups else '!all' }}"
+  hosts: >-
+    {{ query('evernat.aws.clusters', may_skip=__verify_may_skip | default(false))
+       if __verify_is_needed | default(true) and 'evernat_preexisting' not in groups else '!all' }}
   strategy: ansible.builtin.linear
   timeout: 0
   gather_facts: false
@@ -26,6 +28,8 @@
         name: evernat.aws.provision
         tasks_from: verify
         rolespec_validate: false
+      vars:
+        __provision_needs_nodes: true  # with --limit, the next play may have none
 
 - name: Verify the nodes
   hosts: "{{ 'evernat_hosts' if 'evernat_hosts' in groups and __verify_is_needed | default(true) else '!all' }}"

@@ -94,6 +94,10 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+has_alarms:
+  description: Whether the settings ask for CloudWatch alarms.
+  returned: success
+  type: bool
 steps:
   description: The steps that were executed, or would be in check mode.
   returned: success

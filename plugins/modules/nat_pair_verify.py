@@ -29,6 +29,11 @@ options:
     description: Whether the cluster must be healthy. If V(false), problems are returned but do not fail the task.
     type: bool
     default: true
+  needs_nodes:
+    description: Whether to fail if C(--limit) leaves out all of the cluster's nodes.
+    type: bool
+    default: false
+    version_added: 0.8.0
   replacement:
     description:
       - Whether to warn about instances that Auto Scaling would not replace.
@@ -53,6 +58,10 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+has_alarms:
+  description: Whether the settings ask for CloudWatch alarms.
+  returned: if the cluster exists
+  type: bool
 troubles:
   description: One message for each problem of the cluster in AWS.
   returned: if AWS has answered

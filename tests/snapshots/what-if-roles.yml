@@ -135,6 +135,14 @@ the nodes have different keys, and the second one is active:
   with: *newer_key
   peer: {__cluster_initial_state: {stdout: "key 5678\nwritten 99\nserves"}, __cluster_slurped: {content: b2xkMg==}}
   shows: [__cluster_key]
+no node has a key:
+  role: cluster
+  with: &no_key {__cluster_initial_state: {stdout: new 1234}}
+  shows: [__cluster_key]
+no node in the run has a key, and one is absent:
+  role: cluster
+  with: {<<: *no_key, ansible_play_hosts: [nat-a]}
+  shows: [__cluster_key]
 a node without clients is alone with an old key:
   role: cluster
   with: {__cluster_initial_state: {stdout: "running\nmembers nat-a"}, __cluster_state: {files: [/etc/corosync/authkey]}}
@@ -284,7 +292,7 @@ the cluster's exporter and CloudWatch alone:
 # --- provision
 only one host was configured:
   role: provision
-  with: {__provision_result: {hosts: [{name: nat-a}, {name: nat-b}]}, __provision_alarm_settings: {alarm_topic_arn: arn}}
+  with: {__provision_result: {hosts: [{name: nat-a}, {name: nat-b}], has_alarms: true}}
   peer: {__cluster_forwarding: {}, inventory_hostname: nat-b}
   shows: [__provision_configured_nodes, set_routes.yml: Point the client default routes to the cluster, alarms.yml: Create the CloudWatch alarms]
 the hosts look for drift each second:

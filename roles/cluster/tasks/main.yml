@@ -9,7 +9,7 @@
   any_errors_fatal: true
   block:
     - name: Check the cluster's settings
-      evernat.aws.role_settings:
+      evernat.aws.nat_host_preflight:
         role: cluster
         needs_all_nodes: true
       register: __cluster_wanted

@@ -8,6 +8,7 @@
     # __provision_routed is the result of routes.yml, and is undefined if that file has not run.
     asked_route_table_ids: "{{ (__provision_routed | default({})).asked_route_table_ids | default([]) }}"
     follows_change: "{{ (__provision_routed | default({})).changed | default(false) }}"
+    needs_nodes: "{{ __provision_needs_nodes | default(false) }}"  # the playbook verify sets this
     replacement: "{{ __verify_replacement | default(true) }}"
   # The result describes the cluster and its instances, for inventory.yml.
   register: __provision_result

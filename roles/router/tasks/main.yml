@@ -13,7 +13,7 @@
   any_errors_fatal: true
   block:
     - name: Check the router's settings
-      evernat.aws.role_settings:
+      evernat.aws.nat_host_preflight:
         role: router
         needs_all_nodes: true  # as the role cluster does, whose refusal would come after this role's changes
       register: __router_wanted

@@ -15,6 +15,7 @@ import pytest
 from lab.account import make_subnet
 from lab.aws.settings import DEBIAN_13_AMI
 from tests.support.docs import examples, roles
+from tests.support.emulator.emulated_site import PROVISION
 
 PLAY = "- hosts: localhost\n  gather_facts: false\n  tasks:\n"
 MODULES = examples.of_public_modules()
@@ -249,5 +250,6 @@ def test_provision_leaves_the_move_of_a_route_table_to_site(site, play):
     assert f"The roles cannot move {moving} to another egress IP" in run.output
     assert site.writes(mark) == []
     moved = json.dumps(variables([first], [second, moving]))
-    advised = site.operator.playbook("evernat.aws.site", "-e", moved, "--check", "--limit", "localhost", check=False)
+    as_site = ("-e", "__provision_routes_come_last=true", "-e", moved, "--check")  # its first play needs no node
+    advised = site.operator.playbook(str(PROVISION), *as_site, check=False)
     assert advised.rc == 0, advised.tail()

@@ -202,8 +202,8 @@ def test_site_puts_no_route_before_a_host_serves(site: Site) -> None:
     site.ec2.delete_route(RouteTableId=site.account.private_route_table_id, DestinationCidrBlock="0.0.0.0/0")
     mark = site.aws.calls.mark()
     run = site.play("evernat.aws.site", "--limit", "localhost", check=False, provision_put_routes=True)
-    assert "No route was changed" in " ".join(run.output.split())
-    assert {"CreateRoute", "ReplaceRoute"}.isdisjoint(site.writes(mark))
+    assert "--limit localhost leaves out nat-a and nat-b" in " ".join(run.output.split())
+    assert site.writes(mark) == []
     assert site.provision().changed_tasks() != []
 
 

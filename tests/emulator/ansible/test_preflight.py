@@ -179,7 +179,7 @@ def test_tags_that_a_policy_demands_and_clients_that_are_neighbours(emulated: Si
     admitted = {source for protocol, _first, _last, source in rules(groups_of(emulated)["nat-nat"]) if protocol == "-1"}
     assert admitted == {PRIVATE_CIDR, "10.0.64.0/18"}
     attach(emulated)
-    told = emulated.play("evernat.aws.verify", "--limit", "localhost", **pair)
+    told = emulated.provision(entry_point="verify", **pair)
     assert "[WARNING]: subnet-" in told.output
     # What comes later, `verify` tells.
     block_public_access(emulated)

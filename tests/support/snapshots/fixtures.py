@@ -7,6 +7,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
+from ansible_collections.evernat.aws.plugins.plugin_utils._misplaced import Scope
+from ansible_collections.evernat.aws.plugins.plugin_utils._ssh import inventory
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.access import Inspection, SshAccess
 
 
@@ -15,5 +17,5 @@ def direct_ssh() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(SshAccess, "inspect", lambda access, pair: Inspection(pair.ssh_port))
         patch.setattr(SshAccess, "entries", lambda access, hosts: hosts)
-        patch.setattr(SshAccess, "node_variables", lambda access, pair: [access._variables])
+        patch.setattr(inventory, "scopes", lambda task, templar, variables, wanted: [Scope("nat-a", [], variables)])
         yield

@@ -45,6 +45,7 @@ RESTARTS = {"restarts": ["corosync.service", "conntrackd.service"]}
 UPGRADES = {**RESTARTS, "packages": ["linux-image-cloud-amd64"], "reboot_reasons": ["its kernel is old"]}
 OTHER_HOST = AT_WORK.replace("10.0.1.11", "10.0.1.12").replace("key 1234\n", "")  # its state before the run
 ONE_ROUTER = ["--tags", "router", "--limit", "nat-a"]
+SHARED_SETTINGS = "key_hash: 1234\nname: nat-a\ntoken: 1000\nconsensus: 500\n"  # what nat_host_preflight finds
 MIGRATION = {"provision_elastic_ips": [in_aws()["addresses"][0]["PublicIp"]], "provision_replace_default_routes": True}
 # An extra variable overrides the result that the task registers.
 BLOCKED_IN_FORWARD = {"__router_forward": {"rc": 2, "stdout": "The upgrade is refused."}}
@@ -80,6 +81,9 @@ SCENES = {
     "configure-tags-cluster": Scene("configure", ["--tags", "cluster,verify"], {}, EXISTING, cluster=DEBIANS_OWN),
     "configure-one-node": Scene(
         "configure", ["--limit", "nat-a", "--skip-tags", "verify"], WITHOUT_CLIENTS, ZONES, cluster=NO_CLUSTER
+    ),
+    "configure-shared-change": Scene(
+        "configure", ["--limit", "nat-a"], {"cluster_token": 2000}, EXISTING, cluster=SHARED_SETTINGS, exit_code=2
     ),
     "configure-egress": Scene("configure", ONE_ROUTER, {"router_egress": EGRESS}, EXISTING),
     "configure-egress-off": Scene(

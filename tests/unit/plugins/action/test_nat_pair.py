@@ -11,9 +11,11 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action import nat_pair
-from ansible_collections.evernat.aws.plugins.action.nat_pair import ActionModule, Options, unconfigured_message
+from ansible_collections.evernat.aws.plugins.action.nat_pair import ActionModule, Options
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
+from ansible_collections.evernat.aws.plugins.plugin_utils._cluster_action import ClusterSettings
+from ansible_collections.evernat.aws.plugins.plugin_utils._misplaced import Scope
 
 from tests.support.plugins.fake_boto import FakeBoto, refusal
 from tests.support.plugins.role_variables import inside, module
@@ -26,27 +28,21 @@ ADMINS = ["10.8.0.0/16"]
 @pytest.mark.parametrize(
     ("limit", "advice"),
     [
-        (None, "Fix the errors above and run the same command again."),
-        ("localhost,nat-a", "Fix the errors above and run the same command again."),
-        ("localhost:evernat_nat", "Fix the errors above and run the same command again."),
-        ("localhost,evernat_hosts", "Fix the errors above and run the same command again."),
-        ("all", "Fix the errors above and run the same command again."),
-        ("localhost", "--limit localhost leaves them out: add them, as in --limit 'localhost,nat-*'."),
+        ("", "Fix the errors above and run the same command again."),
+        ("east,east-a", "Fix the errors above and run the same command again."),
+        ("east:evernat_hosts", "Fix the errors above and run the same command again."),
+        ("east", "--limit east leaves out east-a, so this run would reach no node of east."),
     ],
 )
-def test_advice_on_limit_appears_only_with_a_limit(limit: str | None, advice: str) -> None:
-    given = {"ansible_limit": limit} if limit else {}
-    said = unconfigured_message(PAIR, {"inventory_hostname": "localhost", **given})
-    assert said.startswith(f"No route was changed, because this run configured none of the nodes of nat. {advice}")
-
-
-def test_the_advice_is_about_the_limit_of_this_run() -> None:
-    variables = {"inventory_hostname": "east", "ansible_limit": "east", "ansible_play_hosts": ["east"], "groups": {}}
+def test_advice_on_limit_appears_only_if_it_is_the_cause(limit: str, advice: str) -> None:
+    groups = {"all": ["east"]}
+    variables = {"inventory_hostname": "east", "ansible_limit": limit, "ansible_play_hosts": ["east"], "groups": groups}
     action = module(ActionModule)
     action._task = SimpleNamespace(check_mode=False)
     judged = action.pair_settings(inside("provision", {"provision_subnet_id": "subnet-1"}, "east"))
-    with pytest.raises(Refused, match="--limit east leaves them out"):
-        action._validate(judged, Options("only", is_served=False), variables)
+    settings = ClusterSettings(*judged, nodes=[Scope("east-a", ["evernat_hosts"], {})])
+    with pytest.raises(Refused, match=f"this run configured none of the nodes of east. {advice}"):
+        action._validate(settings, Options("only", is_served=False), variables)
 
 
 TABLES = ["rtb-1", "rtb-2"]
