@@ -52,13 +52,9 @@
       changed_when: false
       tags: [always, check]
 
-    - name: Wait for SSH and cloud-init
+    - name: Wait for the node, and gather its facts
       evernat.aws.nat_host_ready:
-      tags: [always, check]
-
-    - name: Gather facts
-      ansible.builtin.setup:
-        gather_subset: ["!all", "!min", distribution, hardware, network]
+        facts: [distribution, hardware, network]
       tags: [always, check]
 
     - name: Check the settings
@@ -115,7 +111,7 @@
         tasks_from: setup
         public: true
         rolespec_validate: false
-      when: __router_forward.rc | default(0) == 0  # only Terraform's hand_over continues after that check has failed
+      when: not __router_forward.is_blocked  # only Terraform's hand_over continues after that check has failed
       tags: [router]
 
     - name: Configure the cluster

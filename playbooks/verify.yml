@@ -12,9 +12,7 @@
 
 - name: Verify the AWS resources
   # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.
-  hosts: >-
-    {{ query('evernat.aws.clusters', may_skip=__verify_may_skip | default(false))
-       if __verify_is_needed | default(true) and 'evernat_preexisting' not in groups else '!all' }}
+  hosts: "{{ query('evernat.aws.clusters', may_skip=false) if __verify_is_needed | default(true) and 'evernat_preexisting' not in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
   gather_facts: false
@@ -64,7 +62,7 @@
       loop: "{{ ansible_play_hosts | map('extract', hostvars, ['__cluster_status', 'nodes']) | select('defined') | unique }}"
       loop_control:
         label: "{{ item | join(' and ') }}"
-      when: __verify_shows_status | default(true) and item | difference(ansible_play_hosts) | length == 0
+      when: item | difference(ansible_play_hosts) | length == 0
       run_once: true
 
 # The first play has checked what AWS alone can show, in case a node is unreachable. This one adds the comparison of each node with its image.

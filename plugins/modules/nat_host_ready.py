@@ -25,6 +25,11 @@ options:
     description: The seconds to wait for the host to become reachable, at first and after a reboot.
     type: int
     default: 300
+  facts:
+    description: The subsets of facts to gather afterwards, as in M(ansible.builtin.setup).
+    type: list
+    elements: str
+    default: []
 """
 
 EXAMPLES = r"""

@@ -99,7 +99,7 @@ def test_egress_ips_without_clients_get_empty_sets_and_no_route_tables(playbook:
 @pytest.mark.parametrize(
     ("playbook", "last_task", "code"),
     [
-        ("configure-blocked", "Refuse an upgrade that would block the clients", 2),
+        ("configure-blocked", "Check the node's firewall", 2),
         ("configure-blocked-hand-over", "Suspend the maintenance window", 0),
     ],
 )

@@ -69,7 +69,7 @@ second links:
         nodelist.node.0.ring0_addr (str) = 10.0.1.11
         nodelist.node.0.ring1_addr (str) = 10.0.7.11
         nodelist.node.1.ring1_addr (str) = 10.0.7.99
-  shows: [corosync.conf.j2, __cluster_old_addresses, &prepare {setup.yml: Prepare the existing installation}]
+  shows: [corosync.conf.j2, __cluster_old_addresses, &prepare {configure/all_steps.yml: Prepare the existing installation}]
 second links are to go:
   role: cluster
   with: {__cluster_initial_state: *other_link}
@@ -147,10 +147,10 @@ a node without clients is alone with an old key:
   role: cluster
   with: {__cluster_initial_state: {stdout: "running\nmembers nat-a"}, __cluster_state: {files: [/etc/corosync/authkey]}}
   shows: &rejoin
-    - setup.yml: Rejoin nodes that have different keys
+    - configure/all_steps.yml: Rejoin nodes that have different keys
     - configure/rejoin.yml: Restart an isolated node
     - configure/rejoin.yml: Change the key of the other nodes
-    - setup.yml: Change the key of the running cluster
+    - configure/all_steps.yml: Change the key of the running cluster
 an active node is alone with an old key:
   role: cluster
   with: {__cluster_initial_state: {stdout: "running\nmembers nat-a\nserves"}, __cluster_state: {files: [/etc/corosync/authkey]}}
@@ -158,7 +158,7 @@ an active node is alone with an old key:
 an earlier run has written the key, and ended:
   role: cluster
   with: {__cluster_initial_state: {stdout: "running\nolder than its key\nmembers nat-a nat-b"}, __cluster_state: {files: []}}
-  shows: &unread [__cluster_runs_with_old_key, __cluster_has_unread_conf, setup.yml: Change the key of the running cluster]
+  shows: &unread [__cluster_runs_with_old_key, __cluster_has_unread_conf, configure/all_steps.yml: Change the key of the running cluster]
 an earlier run has written the settings, and ended:
   role: cluster
   with: {__cluster_initial_state: {stdout: "running\nolder than its settings"}, __cluster_state: {files: []}}
@@ -171,6 +171,21 @@ this run has written the settings:
   role: cluster
   with: {__cluster_initial_state: {stdout: running}, __cluster_state: {files: [/etc/corosync/corosync.conf]}}
   shows: *unread
+both nodes have their configuration and key:
+  role: cluster
+  with: &steady {__cluster_initial_state: {stdout: "cluster_name: nat\nkey 1\nmembers nat-a nat-b"}}
+  peer: *steady
+  shows: [__cluster_is_steady]
+only the peer has yet to load its key:
+  role: cluster
+  with: *steady
+  peer: {__cluster_initial_state: {stdout: "cluster_name: nat\nkey 1\nolder than its key\nmembers nat-a nat-b"}}
+  shows: [__cluster_is_steady]
+only the peer has an old address of this node:
+  role: cluster
+  with: *steady
+  peer: {__cluster_initial_state: {stdout: "cluster_name: nat\nkey 1\nnodelist.node.0.ring0_addr (str) = 10.0.1.99\nmembers nat-a nat-b"}}
+  shows: [__cluster_is_steady]
 Corosync runs, and neither it nor Pacemaker is enabled:
   role: cluster
   with: {__cluster_initial_state: {stdout: "installed\nrunning\nmembers nat-b nat-a\nknown nat-d nat-a nat-c"}}
@@ -294,7 +309,7 @@ only one host was configured:
   role: provision
   with: {__provision_result: {hosts: [{name: nat-a}, {name: nat-b}], has_alarms: true}}
   peer: {__cluster_forwarding: {}, inventory_hostname: nat-b}
-  shows: [__provision_configured_nodes, set_routes.yml: Point the client default routes to the cluster, alarms.yml: Create the CloudWatch alarms]
+  shows: [__provision_configured_nodes, set_routes.yml: Point the client default routes to the cluster, alarms.yml: Select the steps for the CloudWatch alarms]
 the hosts look for drift each second:
   role: provision
   with: {cluster_check_interval: 1}
@@ -318,12 +333,15 @@ the hosts have Ubuntu:
   shows: [__provision_systems, provision_image_owner, provision_image_name, provision_ssh_user]
 the owner of the VPC was asked for the routes:
   role: provision
+  with: {__provision_routed: {asked_route_table_ids: [rtb-a, rtb-b]}}
+  shows: [verify_resources.yml: Verify the cluster in AWS]
+a node waits for a cutover:
+  role: provision
   with:
-    item: {name: nat-a, pair: nat-b, connection: {ansible_host: 203.0.113.8}, variables: {cluster_name: my-nat}}
-    __provision_routed: {asked_route_table_ids: [rtb-a, rtb-b]}
+    item: {name: nat-a, pair: nat-b, connection: {ansible_host: 203.0.113.8, groups: [evernat_hosts]}, variables: {cluster_name: my-nat}}
     groups: {all: []}
-  peer: {__provision_routed: {owners_part: Ask the owner.}}
-  shows: [verify.yml: Verify the cluster in AWS, inventory.yml: Add the instances to the inventory]
+  peer: {__provision_result: {cutover: [rtb-a]}}
+  shows: [inventory.yml: Add the instances to the inventory]
 a user's own playbook puts the routes first:
   role: provision
   shows: [__provision_configured_nodes, set_routes.yml: Point the client default routes to the cluster]

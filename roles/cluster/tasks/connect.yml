@@ -3,13 +3,10 @@
 ---
 # Wait for a node and read its facts, whatever the play's gather_facts. Imported by the default entry points of the roles router and cluster.
 # A node that stays unreachable only leaves the play, so that a run can repair its peer.
-- name: Wait for SSH and cloud-init
+# Cached facts do not count, because they may describe an earlier instance with the same name.
+- name: Wait for the node, and gather its facts
   evernat.aws.nat_host_ready:
-
-# Unconditional, because the fact cache may describe an earlier instance with the same name.
-- name: Gather facts
-  ansible.builtin.setup:
-    gather_subset: ["!all", "!min", distribution, hardware, network, user]
+    facts: [distribution, hardware, network, user]
 
 - name: Check that the play runs as root
   ansible.builtin.assert:

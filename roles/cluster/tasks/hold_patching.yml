@@ -5,7 +5,5 @@
 # The node's settings decide, because this run may be the one that turns the window off.
 # The playbook removes the file at its end. Otherwise it expires (agent/evernat/state/patching.py).
 - name: Suspend the maintenance window
-  ansible.builtin.shell: |
-    touch /run/evernat-deployment
-    [ ! -e /etc/evernat/patching.json ] || {{ __cluster_command }} patch --check || { rm /run/evernat-deployment; exit 1; }
+  ansible.builtin.shell: "{{ __cluster_hold_patching }}"  # noqa: command-instead-of-shell (the variable is a script)
   changed_when: false

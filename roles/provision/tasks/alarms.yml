@@ -5,8 +5,7 @@
 # The nat_alarms action reads the provision_* variables itself. The main entry point deletes the alarms that are no longer wanted.
 # An alarm that finds no data fires at once, so a run that --limit has kept from a node creates none.
 # An earlier entry point may have registered __provision_result. Otherwise the action finds out whether alarms are wanted.
-- name: Create the CloudWatch alarms
-  ansible.builtin.include_tasks: create_alarms.yml
-  when: >-
-    __provision_result.has_alarms | default(true)
-    and (__provision_configured_nodes in [[], __provision_node_names] or ansible_check_mode)
+- name: Select the steps for the CloudWatch alarms
+  ansible.builtin.include_tasks: "{{ 'create_alarms.yml' if __provision_result.has_alarms | default(true) and __provision_is_whole_run else 'no_alarms.yml' }}"
+  vars:
+    __provision_is_whole_run: "{{ __provision_configured_nodes in [[], __provision_node_names] or ansible_check_mode }}"

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Create or update a NAT cluster's AWS resources and add its instances to the inventory. Imported by resources.yml and remove_nodes.yml.
+# Create or update a NAT cluster's AWS resources. Imported by resources.yml and remove_nodes.yml.
 # The nat_pair action reads the provision_* variables and the nodes' SSH settings itself.
 - name: Create the AWS resources
   evernat.aws.nat_pair:
@@ -11,6 +11,3 @@
     egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"  # returns the control node's public IP, to allow SSH from it
   # The result describes the cluster and its instances, for inventory.yml.
   register: __provision_result
-
-- name: Update the inventory
-  ansible.builtin.import_tasks: inventory.yml

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Add the NAT instances to the in-memory inventory. The importing file (create.yml, hosts.yml or verify.yml) lists them in __provision_result.hosts.
+# Add the NAT instances to the in-memory inventory. An earlier task (create.yml, hosts.yml or verify_resources.yml) lists them in __provision_result.hosts.
 # Each instance gets its role variables from plugins/plugin_utils/_pair/model/host_vars.py; values passed with -e override them.
 # item.connection has its groups, and the connection variables that the inventory lacks (plugins/plugin_utils/_ssh/).
 # The hosts of this play are not machines: each represents a whole cluster, and item.pair names the one that an instance belongs to.
@@ -14,9 +14,11 @@
     label: "{{ item.name }}"
   changed_when: false
   vars:
+    __provision_own: "{{ hostvars[item.pair].__provision_result }}"
+    __provision_has_cutover: "{{ (__provision_own.cutover | default([]) + __provision_own.moving_route_table_ids | default([])) | length > 0 }}"
     __provision_entry:
       name: "{{ item.name }}"
-      # In a shared VPC: the route change to request from the account that owns it. routes.yml registers __provision_routed.
-      evernat_owners_part: "{{ (hostvars[item.pair].__provision_routed | default({})).owners_part | default('') }}"
-      __provision_cutover: "{{ hostvars[item.pair].__provision_result.cutover | default([]) }}"  # for playbooks/site.yml
+      # The playbook site finishes the cutover on the members of __evernat_cutover.
+      groups: "{{ item.connection.groups + (['__evernat_cutover'] if __provision_has_cutover else []) }}"
+      __provision_cutover: "{{ __provision_own.cutover | default([]) }}"  # for roles/cluster/tasks/begin_change.yml
       __provision_is_node: true  # for playbooks/load_settings.yml

@@ -4,6 +4,9 @@
 # Drain and terminate the instances that have `state: absent` in provision_hosts. Included by resources.yml.
 # Draining moves a node's Elastic IPs to other nodes. It comes first, because a node that shuts down gives them up before another may take over.
 # __provision_result is the result of create.yml: `leaving` names the nodes to remove, and `hosts` lists the remaining ones.
+- name: Add the remaining nodes to the inventory
+  ansible.builtin.import_tasks: inventory.yml
+
 - name: Drain the nodes to be removed
   evernat.aws.nat_host_move:
     command: [/usr/local/bin/evernat, move, --json, "--from={{ item }}"]
@@ -19,3 +22,6 @@
 
 - name: Terminate the drained instances
   ansible.builtin.import_tasks: create.yml
+
+- name: Update the inventory
+  ansible.builtin.import_tasks: inventory.yml

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Remove the egress filter, except for its packages. setup.yml includes this file after it has installed an evernat-router that does not restore the rules.
+# Remove the egress filter, except for its packages. all_steps.yml includes this file after it has installed an evernat-router that does not restore the rules.
 # The rules go first, because they hold back new connections without a daemon.
 - name: Unload the egress filter's rules
   ansible.builtin.shell: |

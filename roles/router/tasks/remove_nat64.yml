@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Remove NAT64. setup.yml includes this file after it has installed an evernat-router that does not restore it.
+# Remove NAT64. all_steps.yml includes this file after it has installed an evernat-router that does not restore it.
 # The rules file goes first, because the node stops monitoring and restarting the translator without it.
 - name: Remove the NAT64 rules file
   evernat.aws.host_state:

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Install and start the egress filter's daemon. setup.yml includes this file before it loads the rules, which hold back new connections without a daemon.
+# Install and start the egress filter's daemon. all_steps.yml includes this file before it loads the rules, which hold back new connections without a daemon.
 - name: Install the node library, which contains the daemon
   ansible.builtin.include_role:
     name: evernat.aws.cluster

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Install and start TAYGA, the NAT64 translator. setup.yml includes this file before it loads the rules.
+# Install and start TAYGA, the NAT64 translator. all_steps.yml includes this file before it loads the rules.
 - name: Create the translator's user
   ansible.builtin.user:
     name: "{{ __router_nat64_user }}"

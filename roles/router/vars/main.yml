@@ -96,3 +96,10 @@ __router_sync_hash: "{{ [(__router_conntrack.nf_conntrack_max | int / 4) | int, 
 __router_sync_burst: "{{ [[__router_conntrack.nf_conntrack_max | int * 64, 8388608] | max, 67108864] | min }}"
 # Whether Terraform's hand_over is set. Its rollout passes the value, for tasks/check_forward.yml.
 __router_hands_over: false
+# Whether a cutover is about to bring an Elastic IP. The provision role sets __provision_cutover.
+__router_changes_egress_ip: "{{ __provision_cutover | default([]) | select('match', 'eipalloc-') | list | length > 0 }}"
+# The files that show an installed egress filter or NAT64.
+__router_feature_files: ["{{ __router_egress_policy }}", "{{ __router_nat64_command }}"]
+# Whether the node needs none of the optional steps in tasks/all_steps.yml. tasks/check_forward.yml registers __router_forward.
+__router_is_plain: >-
+  {{ not (__router_has_egress or __router_has_nat64 or __router_changes_egress_ip or __router_forward.found | default(true)) }}

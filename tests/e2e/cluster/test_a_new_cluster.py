@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 
+from tests.support import streams
 from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.topologies import BOTH
 
@@ -17,4 +18,13 @@ def test_three_values_and_the_failover_method_are_enough(pair: PairUnderTest) ->
     assert json.loads(pair.lab.pair_file.read_text()).keys() - {"provision_failover"} == NEEDED
     with pair.traffic() as traffic:
         assert traffic.stop().connects_failed == 0
-    assert pair.playbook("site").changed == 0
+
+
+@BOTH
+def test_an_unchanged_site_is_short_and_names_only_the_work_that_it_does(pair: PairUnderTest) -> None:
+    run = pair.playbook("site")
+    assert run.changed == 0
+    names = streams.task_names(run.output)
+    assert [name for name in names if names.count(name) > 1] == []
+    assert "skipping: [" not in run.output
+    assert len(run.output.splitlines()) <= 130, run.output

@@ -25,7 +25,11 @@ ROLES = ("router", "cluster", "monitoring")
 CIB_TEMPLATES = ("properties.xml", "resources.xml", "constraints.xml")
 # The task files that write to a node, with the condition under which the role includes each.
 TASKS = {
-    "router": {"start_egress.yml": "__router_has_egress", "start_nat64.yml": "__router_has_nat64", "setup.yml": ""},
+    "router": {
+        "start_egress.yml": "__router_has_egress",
+        "start_nat64.yml": "__router_has_nat64",
+        "data_path.yml": "",
+    },
     "cluster": {"configure/timers.yml": "", "configure/corosync.yml": "", "configure/resources.yml": ""},
     "monitoring": {"setup.yml": ""},
 }

@@ -48,7 +48,8 @@ HOME = {
 }
 PROGRAMS = {
     path.read_text().rstrip("\n"): f"({path.relative_to(ROOT)})"
-    for path in (*ROOT.glob("roles/cluster/files/*.py"), ROOT / "roles/trial/files/hang.sh")
+    for pattern in ("cluster/files/*.py", "router/files/check_forward.py", "trial/files/hang.sh")
+    for path in ROOT.glob(f"roles/{pattern}")
 }
 LIBRARY, ARCHIVE = re.compile("lib/evernat-[0-9a-f]{12}"), re.compile(r"UEsDB[\w+/=\s]+(?=\n +END)")
 

@@ -48,7 +48,6 @@ ONE_ROUTER = ["--tags", "router", "--limit", "nat-a"]
 SHARED_SETTINGS = "key_hash: 1234\nname: nat-a\ntoken: 1000\nconsensus: 500\n"  # what nat_host_preflight finds
 MIGRATION = {"provision_elastic_ips": [in_aws()["addresses"][0]["PublicIp"]], "provision_replace_default_routes": True}
 # An extra variable overrides the result that the task registers.
-BLOCKED_IN_FORWARD = {"__router_forward": {"rc": 2, "stdout": "The upgrade is refused."}}
 ONCE = {"trial_runs": 1}
 ALL_FAULTS = {"trial_faults": ["planned_move", "reboot", "crash", "stop", "hang"], "trial_hang_seconds": "70"}
 # For each host-*.txt file, the scene whose first node it shows.
@@ -72,9 +71,9 @@ SCENES = {
     "configure-alternative": Scene("configure", variables=ALTERNATIVE, inventory=EXISTING, cluster=NO_CLUSTER),
     "configure-check": Scene("configure", ["--check"], variables={}, inventory=EXISTING),
     "configure-zones": Scene("configure", variables=IN_ZONES, inventory=ZONES),
-    "configure-blocked": Scene("configure", variables=BLOCKED_IN_FORWARD, inventory=EXISTING, exit_code=2),
+    "configure-blocked": Scene("configure", variables={}, inventory=EXISTING, blocks_clients=True, exit_code=2),
     "configure-blocked-hand-over": Scene(
-        "configure", ONE_ROUTER, {**BLOCKED_IN_FORWARD, "__router_hands_over": True}, EXISTING
+        "configure", ONE_ROUTER, {"__router_hands_over": True}, EXISTING, blocks_clients=True
     ),
     "configure-tags-check": Scene("configure", ["--tags", "check"], {}, ZONES),
     "configure-tags-router": Scene("configure", ["--tags", "router"], {}, ZONES),

@@ -153,6 +153,7 @@ class Scene:
     applied: Mapping[str, Any] = field(default_factory=dict)  # the variables on the instances of a Terraform cluster
     migrates: bool = False  # another NAT instance has the Elastic IP and the route
     is_spot: bool = False
+    blocks_clients: bool = False  # the user's rules in FORWARD do
     fails: str = ""  # a module
     exit_code: int = 0
     leaving: list[str] = field(default_factory=list)  # running hosts that are no longer configured
@@ -195,6 +196,10 @@ class Scene:
                 answers.update(egress=_said(questions["egress"]["address"]))
             return {"answers": answers}
         text = str(arguments.get("command") or arguments.get("_raw_params") or arguments.get("cmd") or "")
+        if text.startswith("ls -d"):
+            return _said("\n".join(self.paths))
+        if self.blocks_clients and "FORWARD" in arguments.get("stdin", ""):
+            return {**_said("The upgrade is refused."), "rc": 2}
         if text.endswith(" write") and self.is_new and is_first:
             return _said("library.json\n")
         if "cloud-init status" in text:

@@ -39,12 +39,12 @@ def test_failback_is_suspended_until_a_failed_change_is_rolled_back(
 )
 def test_the_playbooks_use_the_same_marker(files: str) -> None:
     text = "".join(file.read_text() for file in ROOT.glob(files))
-    assert text.count(f"path: {change_marker.MARKER_FILE}\n") == 2
+    assert text.count(f" {change_marker.MARKER_FILE}\n") == 2
 
 
 def test_the_role_takes_over_the_files_that_leave_the_eni_unmanaged() -> None:
     role = ROOT / "roles/router"
-    code = (role / "tasks/setup.yml").read_text() + (role / "vars/main.yml").read_text()
+    code = (role / "tasks/data_path.yml").read_text() + (role / "vars/main.yml").read_text()
     assert [path for path in (*HOTPLUG_RULES, *UNMANAGED_ENI_FILES) if f" {path}\n" not in code] == []
     for text, name in zip(UNMANAGED_ENI_FILES.values(), ("05-evernat.network", "cloud.cfg"), strict=True):
         template = (role / f"templates/other_tools/{name}.j2").read_text()

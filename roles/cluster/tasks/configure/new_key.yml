@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Activate a new Corosync authentication key on a running cluster. Included by setup.yml and rejoin.yml.
+# Activate a new Corosync authentication key on a running cluster. Included by all_steps.yml and rejoin.yml.
 # Corosync must restart to load the key. Pacemaker's maintenance mode leaves the resources in place meanwhile, so the kernel keeps forwarding.
 # From vars/main.yml: __cluster_command is the evernat CLI, and __cluster_members lists the online nodes, parsed from the latest __cluster_status.
 - name: Wait until Pacemaker is idle

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Prepare for a change to Corosync: a new cluster, a new key, an additional node or a changed node address.
-# setup.yml includes this file on nodes where Corosync and Pacemaker are already installed.
+# all_steps.yml includes this file on nodes where Corosync and Pacemaker are already installed.
 # The conditions come from vars/main.yml:
 #   __cluster_is_new         this node is not configured for the NAT cluster yet
 #   __cluster_has_key        all nodes already have the right Corosync key

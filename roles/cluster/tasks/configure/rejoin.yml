@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Activate the Corosync key while the cluster is split, for example by an instance from an image with an old key. Included by setup.yml.
+# Activate the Corosync key while the cluster is split, for example by an instance from an image with an old key. Included by all_steps.yml.
 # Nodes with different keys cannot join, so this must precede the wait for the members. vars/main.yml defines the __cluster_* variables.
 - name: Report the different key
   ansible.builtin.debug:

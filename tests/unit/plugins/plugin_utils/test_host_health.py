@@ -256,13 +256,12 @@ def test_the_summary_names_a_node_that_is_not_ready() -> None:
     )
 
 
-def test_the_summary_has_each_azs_active_node_and_the_steps_for_another_account() -> None:
+def test_the_summary_has_each_azs_active_node_and_the_logins() -> None:
     served = [{"elastic_ip": f"198.51.100.{n}", "holder": f"nat-{n}"} for n in (1, 2)]
-    part = {"ansible_port": 2222, "ansible_user": "ubuntu", "evernat_owners_part": "Ask its owner."}
+    part = {"ansible_port": 2222, "ansible_user": "ubuntu"}
     told = summary({"services": served}, SETTINGS, [{**HOSTS[0], **part}, *HOSTS])
     assert "healthy: nat-1 is active for 198.51.100.1, nat-2 is active for 198.51.100.2, and another node" in told
     assert "To log in: ssh -p 2222 ubuntu@203.0.113.8 or " in told
-    assert told.endswith(". Ask its owner.")
 
 
 @pytest.mark.parametrize("kind", ["change-failed", "not-syncing", "events"])

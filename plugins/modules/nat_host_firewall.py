@@ -1,0 +1,60 @@
+#!/usr/bin/python
+# SPDX-FileCopyrightText: evernat.aws contributors
+# SPDX-License-Identifier: GPL-3.0-or-later
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+
+from __future__ import annotations
+
+DOCUMENTATION = r"""
+module: nat_host_firewall
+version_added: 0.8.0
+short_description: (internal) Check a node's firewall before it changes
+description:
+  - Tests whether the user's rules in C(FORWARD) would block the clients, and finds the files of optional features.
+  - The role C(evernat.aws.router) runs it. Check mode skips the test, because it needs temporary rules.
+  - PRIVATE to the collection. It may change in any release.
+author:
+  - evernat.aws contributors (!UNKNOWN)
+extends_documentation_fragment: evernat.aws._attributes.host
+options:
+  argv:
+    description: The test's command. If the rules would block the clients, it must print the reason and fail.
+    type: list
+    elements: str
+    required: true
+  stdin:
+    description: The command's standard input.
+    type: str
+    default: ""
+  may_refuse:
+    description: Whether a failed test fails the task.
+    type: bool
+    default: true
+  find:
+    description: The paths to look for.
+    type: list
+    elements: str
+    required: true
+"""
+
+EXAMPLES = r"""
+- name: Check the node's firewall
+  evernat.aws.nat_host_firewall:
+    argv: [/usr/bin/python3, -I, "-", /usr/local/bin/evernat, /usr/local/sbin/evernat-router]
+    stdin: "{{ lookup('ansible.builtin.file', 'check_forward.py') }}"
+    find: [/etc/evernat/egress.json]
+"""
+
+RETURN = r"""
+found:
+  description: The paths of O(find) that exist.
+  returned: always
+  type: list
+  elements: str
+is_blocked:
+  description: Whether the test has failed.
+  returned: always
+  type: bool
+"""
+
+# The implementation is in plugins/action/nat_host_firewall.py.
