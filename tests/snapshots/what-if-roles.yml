@@ -397,17 +397,13 @@ the pair has troubles that do not matter to a trial:
   role: trial
   with: {__trial_status: {stdout: {served: true, hosts: [], troubles: [{kind: updates}, {kind: reboot}, {kind: throttled}, {kind: rights}]}}}
   shows: *sound
-the egress filter refuses the trial's traffic:
+the trial's traffic fails:
   role: trial
-  with: &refused
+  with:
     item: [{settled: false, probes: 9}, i-client]
     __trial_found: {troubles: []}
-    __trial_status: {stdout: {egress: {mode: enforce}}}
-  shows: &flows [fault.yml: Check that the client's traffic flows]
-the trial's traffic fails without an egress filter:
-  role: trial
-  with: {<<: *refused, __trial_status: {stdout: {egress: null}}}
-  shows: *flows
+    __trial_status: {stdout: {egress: null}}
+  shows: [fault.yml: Check that the client's traffic flows]
 a trial despite troubles:
   role: trial
   with:

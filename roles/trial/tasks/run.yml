@@ -29,7 +29,7 @@
     # The clients connect as soon as they boot, before their addresses are known. fault.yml narrows the exemption to them.
     - name: Exempt the test server from the egress filter
       ansible.builtin.include_tasks: exempt.yml
-      when: __trial_can_exempt
+      when: __trial_has_filter
       vars:
         __trial_exemption: [1800, "{{ __trial_server.instances[0].public_ip_address }}", 0.0.0.0/0]
 
@@ -62,7 +62,7 @@
   always:
     - name: End the exemption from the egress filter
       ansible.builtin.include_tasks: exempt.yml
-      when: __trial_can_exempt
+      when: __trial_has_filter
       vars:
         __trial_exemption: []
 
