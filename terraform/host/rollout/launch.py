@@ -21,18 +21,6 @@ class Instance(NamedTuple):
     key_name: str | None  # the EC2 key pair
 
 
-def infer_launch_values(instance: Instance, config: Config) -> Json:
-    """Reconstruct an instance's launch values, which older versions of the Terraform module did not record.
-
-    The result differs from `config` only where the user has changed an input, so a module upgrade replaces no instance.
-    """
-    return {
-        "image_id": instance.image_id if config.image_is_pinned else config.launch["image_id"],
-        "instance_type": config.launch["instance_type"] if instance.type in config.instance_types else instance.type,
-        "key_name": instance.key_name,
-    }
-
-
 def changed_inputs(instance: Instance, launched_with: Json, config: Config) -> list[str]:
     """Return the inputs that have changed since the launch.
 

@@ -36,7 +36,7 @@ class Membership:
 
     def check_launch_values(self, desired: Config) -> None:
         instance = self._node.instance
-        changed = launch.changed_inputs(instance, self._node.launched_with(desired), desired)
+        changed = launch.changed_inputs(instance, self._node.launched_with(), desired)
         is_current = not changed or launch.would_launch_the_same(instance, self._cloud.group(self._group))
         self._report.outdated = [] if is_current else changed
 

@@ -13,19 +13,18 @@ from pathlib import Path
 from typing import Any
 from urllib.error import HTTPError
 
-from bucket import AnyAddressConnection, metadata, unpack
+from bucket import metadata, unpack
 
 from evernat.pacemaker.commands import CRM_MON_COMMAND
 from evernat.replication import markers
 from rollout import bans, clients, launch
 from rollout.commands import CommandError, output_of, run
-from rollout.model import Config, Json, Layout, Report, Target, dump, load, short_hash
+from rollout.model import Json, Layout, Report, Target, dump, load, short_hash
 from rollout.store import Store
 
 STATE_DIR = Path("/var/lib/evernat-apply")
 # The Terraform inputs with which this instance was launched. The user data writes the file.
 LAUNCH_VALUES_FILE = Path("/usr/local/lib/evernat-apply/launch.json")
-BOOTSTRAP_FILE = LAUNCH_VALUES_FILE.with_name("bucket.py")
 # The Ansible variables that were last applied. The playbooks verify, switchover, trial and upgrade read them.
 APPLIED_INVENTORY_FILE = Path("/etc/evernat/inventory.json")
 ROLLOUT_STATUS_FILE = Path("/var/lib/evernat/terraform.json")  # read by `evernat status`
@@ -76,15 +75,6 @@ def write_atomically(file: Path, data: bytes, mode: int = 0o600, sync: bool = Fa
             opened.flush()
             os.fsync(opened.fileno())
     temporary.replace(file)
-
-
-def repair_bootstrap() -> None:
-    """Replace the bucket.py of an earlier release's user data, which waits a minute for each dead address of S3.
-
-    Any other stays, so that a faulty release cannot cut the instance off from the next one.
-    """
-    if BOOTSTRAP_FILE.exists() and AnyAddressConnection.__name__ not in BOOTSTRAP_FILE.read_text():
-        write_atomically(BOOTSTRAP_FILE, (Path(__file__).parents[1] / "bucket.py").read_bytes(), 0o644, sync=True)
 
 
 class StoredIds:
@@ -148,17 +138,7 @@ class Node:
     def save_checkpoint(self, digest: str) -> None:
         write_atomically(STATE_DIR / "checkpoint", digest.encode())
 
-    def earlier_variables(self) -> Json | None:
-        """Return what an earlier version of this program has applied, if this version has not run yet."""
-        if (STATE_DIR / "report.json").exists() or not APPLIED_INVENTORY_FILE.with_name("hosts.json").exists():
-            return None
-        return dict(json.loads((STATE_DIR / "inventory.json").read_text())["evernat_hosts"]["vars"])
-
-    def launched_with(self, config: Config) -> Json:
-        if not LAUNCH_VALUES_FILE.exists():
-            write_atomically(
-                LAUNCH_VALUES_FILE, json.dumps(launch.infer_launch_values(self.instance, config)).encode(), 0o644
-            )
+    def launched_with(self) -> Json:
         return dict(json.loads(LAUNCH_VALUES_FILE.read_text()))
 
     def inform_status(self, facts: Json) -> None:

@@ -18,7 +18,7 @@ import apply
 import bucket as store
 import pytest
 from bucket import Bucket
-from rollout import node
+from rollout import migrations
 from rollout.store import LOCK_TTL_SECONDS, Store
 
 from lab.aws import DEBIAN_13_AMI, Aws, tls
@@ -108,10 +108,10 @@ def test_dead_addresses_of_s3_cost_seconds(
 
 def test_only_an_earlier_bootstrap_is_replaced(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     installed, current = tmp_path / "bucket.py", Path(store.__file__).read_text()
-    monkeypatch.setattr(node, "BOOTSTRAP_FILE", installed)
+    monkeypatch.setattr(migrations, "BOOTSTRAP_FILE", installed)
     for before, after in (("from urllib.request import urlopen\n", current), (f"{current}# other\n",) * 2):
         installed.write_text(before)
-        node.repair_bootstrap()
+        migrations.replace_bootstrap()
         assert installed.read_text() == after
 
 

@@ -30,6 +30,7 @@ from rollout import (
     launch,
     loop,
     membership,
+    migrations,
     model,
     node,
     reporter,
@@ -109,7 +110,8 @@ class World:
             cloud: {"session": session, "Metadata": Mock()},
             cloud.HttpClient: {"request": self._signal},
             node: {"STATE_DIR": folder, "APPLIED_INVENTORY_FILE": folder / "applied",
-                   "ROLLOUT_STATUS_FILE": folder / "status", "DROP_INS": {}, "BOOTSTRAP_FILE": folder / "bucket.py"},
+                   "ROLLOUT_STATUS_FILE": folder / "status", "DROP_INS": {}, "LAUNCH_VALUES_FILE": folder / "launch"},
+            migrations: {"BOOTSTRAP_FILE": folder / "bucket.py"},
             route_repair.maintenance: {"is_on": lambda resource="": resource in self.maintained},
             vpc_cache: {"CACHE_FILE": self._run_folder / "vpc"},
             change_marker: {"MARKER_FILE": str(folder / "changing")},
@@ -319,9 +321,7 @@ class Machine(node.Node):
     def __init__(self, world: World, store: Any) -> None:
         self._world, self._host, self._store = world, HOSTS[0], store
         self.instance = launch.Instance("i-1", "t4g.small", "ami-1", None)
-
-    def launched_with(self, _config: model.Config) -> model.Json:
-        return {"image_id": "ami-1"}
+        node.LAUNCH_VALUES_FILE.write_text(json.dumps({"image_id": "ami-1"}))  # as the user data does
 
     def target_lifecycle_state(self) -> str:
         return self._world.lifecycle.replace(model.PENDING_WAIT, model.IN_SERVICE)

@@ -11,7 +11,7 @@ from types import SimpleNamespace
 import pytest
 import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import cidrs as site_cidrs
-from rollout import clients, cutover, decisions, launch, layout, node, readiness
+from rollout import clients, cutover, decisions, launch, layout, migrations, node, readiness
 from rollout.commands import failure_reason
 from rollout.decisions import ClusterView, Step
 from rollout.model import (
@@ -475,7 +475,7 @@ def test_which_inputs_outdate_an_instance(wanted, expected):
     ],
 )
 def test_upgrading_the_module_replaces_an_instance_only_for_changed_inputs(wanted, expected):
-    assert launch.changed_inputs(SMALL, launch.infer_launch_values(SMALL, wanted), wanted) == expected
+    assert launch.changed_inputs(SMALL, migrations.infer_launch_values(SMALL, wanted), wanted) == expected
 
 
 @pytest.mark.parametrize(("version", "expected"), [("2", True), ("3", False)])
