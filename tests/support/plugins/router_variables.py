@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars, role_input
 
 from tests.support.plugins.sample_pair import in_a_ring, look
 
@@ -28,6 +28,6 @@ SHARED: dict[str, Any] = {
 
 def in_ring(host: str) -> dict[str, Any]:
     """The settings of one of three hosts."""
-    told = host_vars.variables(look(in_a_ring).document(), host)
+    told = host_vars.variables(role_input.document(look(in_a_ring)), host)
     of_router = {name.removeprefix("router_"): value for name, value in told.items() if name.startswith("router_")}
     return {**SHARED, **of_router}

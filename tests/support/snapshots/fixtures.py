@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._misplaced import Scope
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_access
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh import inventory
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.access import Inspection, SshAccess
 
@@ -15,7 +16,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.access import Ins
 @pytest.fixture(scope="module", autouse=True)
 def direct_ssh() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(SshAccess, "inspect", lambda access, pair: Inspection(pair.ssh_port))
+        patch.setattr(SshAccess, "inspect", lambda access, pair: Inspection(host_access.ssh_port(pair)))
         patch.setattr(SshAccess, "entries", lambda access, hosts: hosts)
         patch.setattr(inventory, "scopes", lambda task, templar, variables, wanted: [Scope("nat-a", [], variables)])
         yield

@@ -15,9 +15,9 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import walk
 from ansible_collections.evernat.aws.plugins.plugin_utils import _aws_action
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import role_input
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 
 from tests.support.plugins.sample_pair import PLACE
 from tests.support.snapshots.answers import MADE, Answers
@@ -259,7 +259,7 @@ class Scene:
         }
         _aws_action.execute = carry_out
         if self.shown:
-            Pair.hosts = lambda pair: self.shown
+            role_input.hosts = lambda pair: self.shown
         if name == "nat_pair":
             provision = handler._provision
 

@@ -13,6 +13,7 @@ from ipaddress import IPv6Network
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import firewalls, nat64_vpc
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import NAT64_PREFIX, target
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import health
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import security_groups
 
@@ -42,7 +43,7 @@ def verify(pair: Pair) -> tuple[list[str], list[str]]:
     ]
     errors += [
         f"{table} does not route {NAT64_PREFIX} to the cluster"
-        for table in filter(pair.lacks_nat64_route, pair.tables_to_verify())
+        for table in filter(pair.nat64_routes.is_missing, health.tables_to_verify(pair))
     ]
     errors += _security_group_gaps(pair)
     return [f"{each}: run the playbook site" for each in errors], [*_client_warnings(pair)]
@@ -64,8 +65,8 @@ def _foreign_routes(pair: Pair) -> Iterator[str]:
     if pair.wanted["replace_default_routes"] or pair.owner:
         return
     for table, route in nat64_vpc.prefix_routes(pair.vpc["tables"]).items():
-        is_listed = table in pair.route_table_ids and table not in pair.bypass_gateways
-        if is_listed and pair.lacks_nat64_route(table) and route["State"] != "blackhole":
+        is_listed = table in pair.route_table_ids and table not in pair.bypass.gateways
+        if is_listed and pair.nat64_routes.is_missing(table) and route["State"] != "blackhole":
             yield (
                 f"Route table {table} sends {NAT64_PREFIX} to {target(route)}. Set"
                 " provision_replace_default_routes=true to replace that route, or remove provision_nat64."

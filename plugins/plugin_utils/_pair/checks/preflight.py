@@ -19,8 +19,13 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import table_of
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import nat64, terraform
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import extra_routes, reachability
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import format_tags, is_live, tagged
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import (
+    extra_routes,
+    health,
+    host_access,
+    reachability,
+)
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import format_tags, is_live, tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.reachability import is_public
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
     elastic_ips,
@@ -49,7 +54,7 @@ def problems(account: Account) -> tuple[list[str], list[str]]:
         return conflicts, []
     errors, warnings = (
         [*_check_names(account), *(_check_topology(account) or account.pair.immutable_setting_problems())],
-        [*account.pair.ignored_setting_warnings(), *account.pair.bypass_warnings()],
+        [*account.pair.ignored_setting_warnings(), *account.pair.bypass.warnings()],
     )
     unresolved = [*_check_zone(account)] if account.pair.wanted["network"] else [*_check_placement(account)]
     errors += [*unresolved, *_check_leaving(account)]
@@ -123,18 +128,18 @@ def _check_names(account: Account) -> Iterator[str]:
                 " another provision_name."
             )
     yield from iam_role.problems(account)
-    yield from pair.foreign_instance_problems()
+    yield from health.foreign_instance_problems(pair)
     live = [each for each in found["instances"] if is_live(each)]
     host_enis = [each for each in pair.interfaces if name_of(each) in (*pair.host_names, *pair.absent_names)]
     shared = len(pair.interfaces) - len(host_enis)
-    kinds = (live, pair.owned_elastic_ips, host_enis)
+    kinds = (live, pair.addresses.owned, host_enis)
     if shared > 1 or any(count > 1 for kind in kinds for count in Counter(map(name_of, kind)).values()):
         yield (
             f"More than one resource has the tag {pair_info.PAIR_TAG}={pair.name}, so it is not clear which belongs"
             " to the cluster. Remove the tag from the others."
             f" Instances: {', '.join(each['InstanceId'] for each in live)};"
             f" interfaces: {', '.join(pair.interface_ids)}; Elastic IPs:"
-            f" {', '.join(each['PublicIp'] for each in pair.owned_elastic_ips)}."
+            f" {', '.join(each['PublicIp'] for each in pair.addresses.owned)}."
         )
 
 
@@ -214,7 +219,7 @@ def _check_network(account: Account) -> tuple[list[str], list[str]]:
         pair.network, pair.forwarding_subnet_ids, pair.route_table_ids, pair.required_cidrs, *own
     )
     refused += network_problems["refused"]
-    taken = [each for each in pair.route_table_ids if each not in pair.bypass_gateways]
+    taken = [each for each in pair.route_table_ids if each not in pair.bypass.gateways]
     left = extra_routes.old_nat_warnings(pair.vpc["tables"], taken, pair.interface_ids, pair.has_nat64)
     return refused, [*network_problems["warned"], *left, *_check_table_zones(account, zones)]
 
@@ -303,7 +308,7 @@ def _check_ssh_access(account: Account) -> tuple[list[str], list[str]]:
             else f"{controller.url} (verify_egress_url) did not return the control node's public IP"
         )
         return [f"provision_admin_cidrs is empty, and {reason}. Set it to the networks that need SSH access."], []
-    if account.pair.is_reached_privately:
+    if host_access.is_reached_privately(account.pair):
         warning = (
             f"provision_admin_cidrs ({', '.join(cidrs)}) has only private networks, so SSH uses the instances' private"
             f" IPs. If the control node has no route to them, such as a VPN, add {controller.address}/32."

@@ -15,7 +15,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws import ownership
 from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import LEGACY_OWNER, Resources
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG, pair_of
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import default_route
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, is_live
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import is_live
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import join_words
 
 AwsObject = Mapping[str, Any]
@@ -33,7 +34,7 @@ def conflicts(pair: Pair) -> list[str]:
     intro = ownership.describe_clusters(pair.name, owners)
     if owners and not (pair.interfaces or any(map(is_live, pair.found["instances"]))):
         return [f"{intro}. Change it with Terraform, or choose another provision_name for a second cluster."]
-    unused_ips = [each["PublicIp"] for each in pair.tagged_elastic_ips if not each.get("NetworkInterfaceId")]
+    unused_ips = [each["PublicIp"] for each in pair.addresses.tagged if not each.get("NetworkInterfaceId")]
     if LEGACY_OWNER in owners and unused_ips:
         return [f"{intro}, and the Elastic IP {join_words(unused_ips)} could belong to either cluster. {UPGRADE_HINT}"]
     return [*_routes(pair, terraform), *_elastic_ips(pair, terraform)]

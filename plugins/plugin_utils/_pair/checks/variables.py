@@ -20,7 +20,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws import resource_i
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import aws_limits, open_ports
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spot
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_absent
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import is_absent
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
 
 Settings = Mapping[str, Any]

@@ -20,8 +20,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import b
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.clients import Clients
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import SUBNETS, Identity, Selector
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import format_tables
 
 AwsObject = Mapping[str, Any]

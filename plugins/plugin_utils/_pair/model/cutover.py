@@ -25,7 +25,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes i
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.clients import remote_clients_of
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Pair, Slot
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import JsonObject
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, Slot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import format_routes, format_tables
 
 PREFIX_LIST_HINT = " For a prefix list, put its networks in the first variable, and its ID in the second."
@@ -44,7 +45,7 @@ class Cutover:
     def __init__(self, pair: Pair, started: Collection[str] = ()) -> None:
         self.pair = pair
         self._started = started
-        self.listed = dict(zip(pair.elastic_ip_names, pair.user_elastic_ips))
+        self.listed = dict(zip(pair.elastic_ip_names, pair.addresses.of_user))
         self._routes = {table["RouteTableId"]: default_route(table["Routes"]) for table in pair.vpc["tables"]}
 
     def outgoing(self, name: str) -> list[JsonObject]:
@@ -52,8 +53,8 @@ class Cutover:
         pair = self.pair
         if name not in self.listed:
             return []
-        allocated = [each for each in pair.owned_elastic_ips if slot_of(each).interface_id in pair.interface_ids]
-        unlisted = [each for each in pair.found["addresses"] if each not in (*allocated, *pair.user_elastic_ips)]
+        allocated = [each for each in pair.addresses.owned if slot_of(each).interface_id in pair.interface_ids]
+        unlisted = [each for each in pair.found["addresses"] if each not in (*allocated, *pair.addresses.of_user)]
         return [
             *(each for each in allocated if name_of(each) == name),
             *(each for each in unlisted if slot_of(each) in pair.slots(name).values()),
@@ -78,7 +79,7 @@ class Cutover:
     def _left_free(self) -> dict[str, JsonObject]:
         """The egress IPs that an unfinished move to NAT gateways has taken from the cluster."""
         pair = self.pair
-        own = {name: pair.elastic_ip(name) for name in pair.elastic_ip_names if pair.bypass_id}
+        own = {name: pair.elastic_ip(name) for name in pair.elastic_ip_names if pair.bypass.id}
         return {name: each for name, each in own.items() if each and not each.get("NetworkInterfaceId")}
 
     @cached_property
@@ -103,7 +104,7 @@ class Cutover:
     def unrouted(self) -> list[str]:
         """The client route tables whose default route is to be pointed to the cluster."""
         pair = self.pair
-        settled = (*pair.routed_table_ids, *pair.bypassed_table_ids)
+        settled = (*pair.routed_table_ids, *pair.bypass.table_ids)
         return [] if pair.owner else [each for each in pair.route_table_ids if each not in settled]
 
     @property
@@ -218,7 +219,7 @@ class Cutover:
             route
             for route in routes
             if route.table_id not in self.unrouted or route.destination not in taken
-            if route not in pair.returning_routes
+            if route not in pair.bypass.returning_routes
         ]
 
     # --- clients behind a transit gateway
@@ -226,7 +227,7 @@ class Cutover:
     def _remote_client_problems(self) -> Iterator[str]:
         pair = self.pair
         admitted = [*pair.client_cidrs, *pair.wanted.get("ignored_cidrs", ())]
-        replaced = {self.target_of(table): table for table in self.tables if table not in pair.bypass_gateways}
+        replaced = {self.target_of(table): table for table in self.tables if table not in pair.bypass.gateways}
         for target, table in replaced.items():
             if forgotten := dependents.not_admitted(self._remote_clients_of(target), admitted, pair.vpc_cidrs):
                 has_prefix_list = any(each.startswith("pl-") for each in forgotten)

@@ -25,15 +25,17 @@ def describe(cutover: Cutover, reassigned: Mapping[str, str], released: Collecti
     """
     pair = cutover.pair
     lines = [line for name in pair.elastic_ip_names for line in _of_egress_ip(cutover, name, reassigned)]
-    if not pair.has_nat64 and pair.nat64_targets and any(NAT64_TAG in tags_of(each) for each in pair.interfaces):
-        lines.append(f"The IPv6 clients of {' and '.join(pair.nat64_targets)} lose their access to IPv4 servers.")
+    if not pair.has_nat64 and pair.nat64_routes.targets and any(NAT64_TAG in tags_of(each) for each in pair.interfaces):
+        lines.append(
+            f"The IPv6 clients of {' and '.join(pair.nat64_routes.targets)} lose their access to IPv4 servers."
+        )
     if released:
         lines.append(f"The Elastic IP {' and '.join(released)} is released, permanently.")
-    if pair.returning_routes:
-        returning = format_routes(route.key for route in pair.returning_routes)
+    if pair.bypass.returning_routes:
+        returning = format_routes(route.key for route in pair.bypass.returning_routes)
         lines.append(f"The clients of {returning} return from the bypass. {CONNECTIONS_BREAK}")
-    if pair.bypassed_table_ids:
-        lines.append(f"The clients of {' and '.join(pair.bypassed_table_ids)} stay with the bypass.")
+    if pair.bypass.table_ids:
+        lines.append(f"The clients of {' and '.join(pair.bypass.table_ids)} stay with the bypass.")
     return lines or [NO_CHANGE]
 
 

@@ -19,7 +19,9 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependents import Route
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import DEFAULT_ROUTE_CIDR, default_route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import cidrs, host_vars
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Pair, Slot, is_absent
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import JsonObject
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, Slot
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import is_absent
 
 
 class PerZonePair(Pair):
@@ -147,7 +149,7 @@ class PerZonePair(Pair):
         return self._with_shared(cidr for each in listed for cidr in each)
 
     @property
-    def _optional_cidrs(self) -> list[str]:
+    def optional_cidrs(self) -> list[str]:
         return self.client_cidrs
 
     @cached_property
@@ -173,16 +175,16 @@ class PerZonePair(Pair):
 
     @property
     def idle_elastic_ips(self) -> list[JsonObject]:
-        return [each for each in self.owned_elastic_ips if name_of(each) in self._names_without_tables]
+        return [each for each in self.addresses.owned if name_of(each) in self._names_without_tables]
 
     def position_problems(self) -> list[str]:
-        allocated = {name_of(each): each for each in self.owned_elastic_ips}
+        allocated = {name_of(each): each for each in self.addresses.owned}
         return [
             f"provision_elastic_ips assigns {listed['PublicIp']}, which the cluster already uses, to {name}, whose"
             f" egress IP {allocated[name]['PublicIp']} would be released. Only hosts with route_table_ids have a"
             f" position in that list. List the egress IP of each, with {allocated[name]['PublicIp']} in position"
             f" {position}."
-            for position, (name, listed) in enumerate(zip(self.elastic_ip_names, self.user_elastic_ips), 1)
+            for position, (name, listed) in enumerate(zip(self.elastic_ip_names, self.addresses.of_user), 1)
             if name in allocated and self._is_shifted(name, listed, allocated[name])
         ]
 
@@ -305,7 +307,7 @@ class PerZonePair(Pair):
         EC2 guarantees no order of secondary IPs, so one that has a service's Elastic IP stays assigned to that service.
         """
         (_own, *others), (first, *more) = self.ring.homes_served_by(host), self.addresses_of(host)
-        known = [*((name_of(each), each) for each in self.owned_elastic_ips), *self.elastic_ips.items()]
+        known = [*((name_of(each), each) for each in self.addresses.owned), *self.elastic_ips.items()]
         held = {name: ip for name, each in known if name in others and (ip := each.get("PrivateIpAddress")) in more}
         free = iter([each for each in more if each not in held.values()])
         return [first, *(held.get(each) or next(free, "") for each in others)]

@@ -8,10 +8,11 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import is_stopped
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.host_vars import IS_STOPPED
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, is_stopped
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 
-Entry = dict[str, Any]  # an item of Pair.hosts()
+Entry = dict[str, Any]  # an item of role_input.hosts()
 STOPPED_WARNING = "{0} is stopped, so the preview leaves out the changes on it. Without --check, the run starts it."
 
 

@@ -14,11 +14,9 @@ from functools import cached_property
 from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import (
-    JsonObject,
-    Slot,
-    consecutive_addresses,
-)
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import JsonObject
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Slot
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import consecutive_addresses
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.single_zone import SingleZonePair
 
 

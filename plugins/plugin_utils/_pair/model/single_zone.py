@@ -9,10 +9,10 @@ Both failover methods use them (shared_eni.py and single_zone_eip.py). No I/O. P
 from __future__ import annotations
 
 from functools import cached_property
-from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, tagged
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import tagged
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 
 
 class SingleZonePair(Pair):
@@ -42,8 +42,9 @@ class SingleZonePair(Pair):
     def client_ipv6_cidrs(self) -> list[str]:
         return self._ipv6_clients(self.route_table_ids, admits_vpc=not self.wanted["client_cidrs"])
 
-    def document(self) -> dict[str, Any]:
-        return {**super().document(), "client_cidrs": self._led_by_subnet(self.client_cidrs)}
+    @property
+    def client_cidrs_for_nodes(self) -> list[str]:
+        return self._led_by_subnet(self.client_cidrs)
 
     def _default_clients(self) -> list[str]:
         return self.vpc_cidrs
@@ -57,5 +58,5 @@ class SingleZonePair(Pair):
         return self._with_shared(self.wanted["client_cidrs"] or self.cidrs_using(self.route_table_ids))
 
     @property
-    def _optional_cidrs(self) -> list[str]:
+    def optional_cidrs(self) -> list[str]:
         return [] if self.wanted["client_cidrs"] else self.vpc_cidrs

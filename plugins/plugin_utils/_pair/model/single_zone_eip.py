@@ -13,7 +13,7 @@ from collections.abc import Mapping
 from functools import cached_property
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import JsonObject
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.single_zone import SingleZonePair
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_absent, replaces_hosts
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import is_absent, replaces_hosts
 
 
 def hosts(wanted: Mapping[str, Any]) -> list[str]:

@@ -134,11 +134,14 @@ class PairPlan(ABC):
     # --- Elastic IPs
 
     def _ensure_elastic_ips(self) -> Plan:
-        ours = [each for each in self.pair.user_elastic_ips if pair_info.pair_of(each)]
+        ours = [each for each in self.pair.addresses.of_user if pair_info.pair_of(each)]
         untagged = [elastic_ips.untag(each, f"remove the cluster tag from your {each['PublicIp']}") for each in ours]
-        yield from concurrently([*untagged, *self.release([*self.pair.spare_elastic_ips, *self._releasable_now()])])
-        optional = [] if self.pair.hosts_need_addresses else self.pair.host_address_names
-        names = [*self.pair.elastic_ip_names, *(name for name in self.pair.host_address_names if name not in optional)]
+        yield from concurrently([*untagged, *self.release([*self.pair.addresses.spare, *self._releasable_now()])])
+        optional = [] if self.pair.hosts_need_addresses else self.pair.addresses.names_for_hosts
+        names = [
+            *self.pair.elastic_ip_names,
+            *(name for name in self.pair.addresses.names_for_hosts if name not in optional),
+        ]
         refused = yield from self._allocate_missing(names)
         if not refused and elastic_ips.has_quota_for_hosts(self.account):
             yield from self._allocate_missing(optional)  # without these, only automatic replacement is unavailable
@@ -170,13 +173,13 @@ class PairPlan(ABC):
 
     def unused(self) -> list[AwsObject]:
         """Return the allocated Elastic IPs that the settings have given up."""
-        names = (*self.pair.elastic_ip_names, *self.pair.host_address_names)
-        unnamed = [each for each in self.pair.owned_elastic_ips if name_of(each) not in names]
+        names = (*self.pair.elastic_ip_names, *self.pair.addresses.names_for_hosts)
+        unnamed = [each for each in self.pair.addresses.owned if name_of(each) not in names]
         return [each for each in unnamed if each not in self.pair.idle_elastic_ips]
 
     def release(self, released: Iterable[AwsObject]) -> list[Plan]:
         """Return plans that release these Elastic IPs. One in use outside the cluster is only untagged."""
-        own = {None, "", *self.pair.interface_ids, *self.pair.primary_interfaces}
+        own = {None, "", *self.pair.interface_ids, *self.pair.replacement.primary_interfaces}
         ended = [pair_info.primary_interface(each).get("NetworkInterfaceId") for each in self.pair.leaving.values()]
         plans = []
         for each in released:
@@ -220,7 +223,9 @@ class PairPlan(ABC):
             text = f"delete the Auto Scaling group {name}, whose image, launch template or ENI is gone"
             yield from scaling_groups.delete(text, name, defunct)
         self.hosts.with_elastic_ip = {
-            name.removesuffix(HOST_NAME_SUFFIX) for name in self.pair.host_address_names if name in self.elastic_ips
+            name.removesuffix(HOST_NAME_SUFFIX)
+            for name in self.pair.addresses.names_for_hosts
+            if name in self.elastic_ips
         }
         self.hosts.spread, self.warnings = yield from placement_group.ensure(self.account, self.tags)
         missing = self.account.missing
@@ -240,13 +245,13 @@ class PairPlan(ABC):
     @property
     def replaced(self) -> list[AwsObject]:
         """The allocated Elastic IPs that user-supplied ones replace."""
-        names = self.pair.elastic_ip_names[: len(self.pair.user_elastic_ips)]
-        return [each for each in self.pair.owned_elastic_ips if name_of(each) in names]
+        names = self.pair.elastic_ip_names[: len(self.pair.addresses.of_user)]
+        return [each for each in self.pair.addresses.owned if name_of(each) in names]
 
     def host_addresses(self) -> Plan:
         """Associate the hosts' own Elastic IPs. This drops a host's old public IP and its EC2 calls in flight."""
         steps = []
-        for name in self.pair.host_address_names:
+        for name in self.pair.addresses.names_for_hosts:
             host, address = name.removesuffix(HOST_NAME_SUFFIX), self.elastic_ips.get(name)
             own = self.primary_interface(host)
             if address and (not own or address.get("NetworkInterfaceId") != own):
@@ -277,7 +282,9 @@ class PairPlan(ABC):
         if with_outgoing:
             allocated += [old["AllocationId"] for each in elastic_ips for old in self.cutover.outgoing(each)]
         route_tables = self.placement.route_table_ids
-        resources = iam_policy.Resources([*self.interfaces.values()], allocated, route_tables, self.pair.groups)
+        resources = iam_policy.Resources(
+            [*self.interfaces.values()], allocated, route_tables, self.pair.replacement.groups
+        )
         prefix = f"arn:{self.account.partition}:ec2:{self.account.region}:{self.pair.found['account']['Account']}:"
         return iam_role.ensure_policy(self.account, name, build_policy(self.wanted, resources.as_arns(prefix)))
 
@@ -285,4 +292,4 @@ class PairPlan(ABC):
         """Return the route tables that the owner of a shared VPC still has to change."""
         pair = self.pair
         tables = pair.route_table_ids if pair.owner else []
-        return [each for each in tables if each not in pair.routed_table_ids or pair.lacks_nat64_route(each)]
+        return [each for each in tables if each not in pair.routed_table_ids or pair.nat64_routes.is_missing(each)]

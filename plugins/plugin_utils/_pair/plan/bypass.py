@@ -32,8 +32,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.dependen
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.bypass import Bypass, Request
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.clients import Clients
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import reroute
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import elastic_ips, nat_gateways
 

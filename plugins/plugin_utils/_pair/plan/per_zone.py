@@ -26,7 +26,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.private_ips import assign
 from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import find
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.cutover import slot_of
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Slot
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import JsonObject
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Slot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.cutover import Target
@@ -56,7 +57,7 @@ class PerZonePlan(PairPlan):
 
         Automatic replacement is disabled first. Pacemaker moves a host's services away while it shuts down.
         """
-        replaced = [name for name in self.pair.leaving if name in self.pair.groups_by_host]
+        replaced = [name for name in self.pair.leaving if name in self.pair.replacement.groups_by_host]
         if replaced:
             yield from labeled(f"disable replacement of {' and '.join(replaced)}", self._disable_replacement(replaced))
         ids = {name: each["InstanceId"] for name, each in self.pair.leaving.items()}
@@ -176,10 +177,10 @@ class PerZonePlan(PairPlan):
         """Accept a route to either host of an egress IP, because a failover may be in progress."""
         holders = [name_of(each) for each in self.pair.interfaces if each["NetworkInterfaceId"] == slot.interface_id]
         accepted = (*self.pair.ring.hosts_of(name), *holders)
-        tables = [each for each in tables if each not in self.pair.bypassed_table_ids]
+        tables = [each for each in tables if each not in self.pair.bypass.table_ids]
         default = [each for each in tables if self.pair.route_targets.get(each) not in accepted]
-        nat64 = [each for each in tables if self.pair.nat64_targets.get(each) not in accepted]
-        returning = [route for route in self.pair.returning_routes if self.pair.egress_ip_of(route) == name]
+        nat64 = [each for each in tables if self.pair.nat64_routes.targets.get(each) not in accepted]
+        returning = [route for route in self.pair.bypass.returning_routes if self.pair.egress_ip_of(route) == name]
         return Target(name, slot, default, nat64 if self.pair.has_nat64 else [], returning)
 
     def _active_slot(self, name: str, host: str) -> Slot | None:

@@ -35,7 +35,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.replaceability im
 from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import Host, find, find_customer_key
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spot
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_absent, replaces_hosts
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import is_absent, replaces_hosts
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import images, placement_group, user_tags
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import (
     disable_replacement,

@@ -14,7 +14,8 @@ from collections.abc import Mapping
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Plan, Step, concurrently
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of, tag_list
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Slot
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import JsonObject
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Slot
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.base import PairPlan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.cutover import Target
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import elastic_ips, enis, iam_policy
@@ -84,10 +85,13 @@ class SharedEniPlan(PairPlan):
         """Attach the routes to an address that moves, if there is one, so that they follow it."""
         pair = self.pair
         tables = [] if pair.owner else self.placement.route_table_ids or [""]
-        unrouted = [table for table in tables if table not in (*pair.routed_table_ids, *pair.bypassed_table_ids)]
+        unrouted = [table for table in tables if table not in (*pair.routed_table_ids, *pair.bypass.table_ids)]
         first, *others = (
             Target(name, pair.slots(name).get(pair.name, Slot("", "")), [])
             for name in self.cutover.incoming or [pair.name]
         )
-        nat64_tables = [*filter(pair.lacks_nat64_route, tables)]
-        return [first._replace(tables=unrouted, nat64_tables=nat64_tables, returning=pair.returning_routes), *others]
+        nat64_tables = [*filter(pair.nat64_routes.is_missing, tables)]
+        return [
+            first._replace(tables=unrouted, nat64_tables=nat64_tables, returning=pair.bypass.returning_routes),
+            *others,
+        ]

@@ -36,8 +36,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api impo
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import DEFAULT_ROUTE_CIDR, NAT64_PREFIX
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import terraform
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import is_live
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity, Mismatch
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import is_live
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import join_words
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import locate
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (

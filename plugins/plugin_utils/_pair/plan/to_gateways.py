@@ -37,7 +37,7 @@ class ToGateways:
 
     def __init__(self, pair: Pair, new_id: str) -> None:
         self.pair = pair
-        self.id = pair.bypass_id or new_id
+        self.id = pair.bypass.id or new_id
         self.rerouting = reroute.Rerouting(pair.clients)
         self.routes: dict[str, list[Route]] = {}
         for route in pair.clients.routes if pair.interfaces else ():

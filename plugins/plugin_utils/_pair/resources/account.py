@@ -58,7 +58,7 @@ class Account:
     @property
     def is_new(self) -> bool:
         """Whether the cluster has no instance, and no Auto Scaling group that would launch one."""
-        return not (self.pair.instances or self.pair.groups_by_host)
+        return not (self.pair.instances or self.pair.replacement.groups_by_host)
 
     @property
     def partition(self) -> str:

@@ -22,7 +22,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
     tag_list,
     tags_of,
 )
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import JsonObject
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import user_tags
 

@@ -120,7 +120,7 @@ def untag(address: AwsObject, text: str) -> Plan:
 
 def problems(account: Account) -> Iterator[str]:
     pair = account.pair
-    unmatched = unknown(pair.wanted["elastic_ips"], pair.user_elastic_ips)
+    unmatched = unknown(pair.wanted["elastic_ips"], pair.addresses.of_user)
     if unmatched:
         yield (
             f"There is no Elastic IP {', '.join(unmatched)} (provision_elastic_ips) in {account.region}: name each by"
@@ -135,7 +135,7 @@ def problems(account: Account) -> Iterator[str]:
         )
     yield from account.zones.unusable([*pair.elastic_ips.values()])
     cutover = Cutover(pair)
-    listed = [each["PublicIp"] for each in pair.user_elastic_ips]
+    listed = [each["PublicIp"] for each in pair.addresses.of_user]
     repeated = sorted({each for each in listed if listed.count(each) > 1})
     if repeated:
         yield f"provision_elastic_ips names {' and '.join(repeated)} more than once. List each Elastic IP once."
@@ -143,7 +143,7 @@ def problems(account: Account) -> Iterator[str]:
         yield from cutover.problems()
         yield from pair.position_problems() or cutover.order_problems()
     outgoing = [each for name in cutover.listed for each in cutover.outgoing(name)]
-    ours = {each["PublicIp"] for each in (*pair.owned_elastic_ips, *pair.user_elastic_ips, *outgoing)}
+    ours = {each["PublicIp"] for each in (*pair.addresses.owned, *pair.addresses.of_user, *outgoing)}
     private_ips = (each for interface in pair.interfaces for each in interface["PrivateIpAddresses"])
     foreign = [
         public for each in private_ips if (public := each.get("Association", {}).get("PublicIp")) not in (None, *ours)
@@ -155,7 +155,7 @@ def problems(account: Account) -> Iterator[str]:
         )
     conflicts = []
     for name, address in pair.elastic_ips.items():
-        own = pair.primary_interfaces if name in pair.host_address_names else pair.interface_ids
+        own = pair.replacement.primary_interfaces if name in pair.addresses.names_for_hosts else pair.interface_ids
         holder = address.get("NetworkInterfaceId")
         if holder and holder not in own and name not in cutover.incoming and address not in pair.idle_elastic_ips:
             conflicts.append(f"{address['PublicIp']} is associated with {holder}")
@@ -189,7 +189,7 @@ def used_quota(account: Account) -> int:
     """Return the number of Elastic IPs in the Region, without those that this run releases first."""
     found = account.pair.found
     addresses = (*found["addresses"], *found.get("terraform", {}).get("addresses", ()))
-    return count_against_quota(addresses) - len(account.pair.spare_elastic_ips)
+    return count_against_quota(addresses) - len(account.pair.addresses.spare)
 
 
 def _remaining_quota(account: Account) -> int:
@@ -198,7 +198,7 @@ def _remaining_quota(account: Account) -> int:
 
 def _missing(account: Account, with_hosts: bool) -> int:
     pair = account.pair
-    names = {*pair.elastic_ip_names, *(pair.host_address_names if with_hosts else [])}
+    names = {*pair.elastic_ip_names, *(pair.addresses.names_for_hosts if with_hosts else [])}
     return len(names - pair.elastic_ips.keys())
 
 

@@ -124,7 +124,10 @@ def _policy_size(account: Account) -> int:
     cutover = Cutover(pair)
     addresses += sum(len(cutover.outgoing(name)) for name in [*cutover.listed][:addresses])
     resources = iam_policy.Resources(
-        [f"eni-{SAMPLE_ID}"] * enis, [f"eipalloc-{SAMPLE_ID}"] * addresses, pair.route_table_ids, pair.groups
+        [f"eni-{SAMPLE_ID}"] * enis,
+        [f"eipalloc-{SAMPLE_ID}"] * addresses,
+        pair.route_table_ids,
+        pair.replacement.groups,
     )
     prefix = f"arn:{account.partition}:ec2:{account.region}:{pair.found['account']['Account']}:"
     return _size(build(pair.wanted, resources.as_arns(prefix)))

@@ -19,7 +19,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
     query,
 )
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import NAT64_TAG, name_of, tag_list, tags_of
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import JsonObject, Pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import JsonObject
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import routes
 
 # Values of the tag: whether the address was assigned for NAT64, or the ENI already had one.
@@ -51,7 +52,7 @@ def disable(pair: Pair) -> Plan:
     tagged = [each for each in pair.interfaces if NAT64_TAG in tags_of(each)]
     if tagged:
         if not pair.owner:  # only the owner of a shared VPC can change its routes
-            yield [routes.delete_nat64_route(table) for table in pair.nat64_targets]
+            yield [routes.delete_nat64_route(table) for table in pair.nat64_routes.targets]
         yield from concurrently(_remove_address(each) for each in tagged if each in pair.remaining_interfaces)
 
 

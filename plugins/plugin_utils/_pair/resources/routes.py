@@ -95,7 +95,7 @@ def problems(account: Account) -> Iterator[str]:
         return
     others = [{"id": each["NetworkInterfaceId"], "tags": tags_of(each)} for each in pair.found["all_interfaces"]]
     for table in pair.network["route_tables"]:
-        if table["id"] in pair.route_table_ids and table["id"] not in (*pair.routed_table_ids, *pair.bypass_gateways):
+        if table["id"] in pair.route_table_ids and table["id"] not in (*pair.routed_table_ids, *pair.bypass.gateways):
             problem = default_route_problem(table, next(iter(pair.interface_ids), ""), others)
             target = default_route(table["routes"]).get("network_interface_id")
             if problem and pair.wanted["network"]:

@@ -87,8 +87,8 @@ def _volumes(pair: Pair) -> list[AwsObject]:
 
 
 def _elastic_ips(pair: Pair) -> list[AwsObject]:
-    used = [pair.elastic_ip(name) for name in (*pair.elastic_ip_names, *pair.host_address_names)]
-    return [each for each in pair.owned_elastic_ips if each in (*used, *pair.idle_elastic_ips)]
+    used = [pair.elastic_ip(name) for name in (*pair.elastic_ip_names, *pair.addresses.names_for_hosts)]
+    return [each for each in pair.addresses.owned if each in (*used, *pair.idle_elastic_ips)]
 
 
 def _network(pair: Pair) -> Iterator[Resource]:

@@ -19,7 +19,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes i
     internet_destinations,
     leads_nowhere,
 )
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, tagged
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import tagged
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import join_words
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.routes import set_default_route
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
@@ -144,7 +145,7 @@ def _association(pair: Pair, subnet_id: str) -> tuple[AwsObject, str]:
 
 
 def _leads_to_cluster(pair: Pair, routes: Sequence[AwsObject]) -> bool:
-    return default_route_target(routes) in (*pair.interface_ids, *pair.primary_interfaces)
+    return default_route_target(routes) in (*pair.interface_ids, *pair.replacement.primary_interfaces)
 
 
 def _needs_internet_route(pair: Pair, routes: Sequence[AwsObject]) -> bool:

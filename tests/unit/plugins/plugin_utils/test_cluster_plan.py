@@ -11,7 +11,7 @@ from typing import Any
 import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils import _cluster_plan
 from ansible_collections.evernat.aws.plugins.plugin_utils._cluster_plan import order, plan
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars, role_input
 
 from tests.support.plugins.sample_pair import in_a_ring, look
 
@@ -20,7 +20,7 @@ DEFAULTS = Path(_cluster_plan.__file__).parents[2] / "roles" / "cluster" / "defa
 
 def settings(change: Callable[..., Any] = lambda wanted, found: None, **more: Any) -> dict[str, Any]:
     """Those of the first host of a pair."""
-    told = host_vars.variables(look(change).document(), "nat-a")
+    told = host_vars.variables(role_input.document(look(change)), "nat-a")
     known = {**yaml.safe_load(DEFAULTS.read_text(encoding="utf-8")), "cluster_replication": True, **told}
     return {**{name.removeprefix("cluster_"): value for name, value in known.items()}, **more}
 

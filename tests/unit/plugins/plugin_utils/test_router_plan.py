@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars, role_input
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import plan
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import check_without_host
 
@@ -78,7 +78,7 @@ def test_clients_that_a_neighbour_serves_are_led_through_the_tunnel() -> None:
 
 
 def test_marks_and_tunnel_addresses_follow_the_node_ids() -> None:
-    document = look(in_a_ring).document()
+    document = role_input.document(look(in_a_ring))
     nodes = [{**node, "node_id": node_id} for node, node_id in zip(document["nodes"], (4, 2, 7))]
     variables = host_vars.variables({**document, "nodes": nodes}, "nat-a")
     found = plan({**SHARED, **{name.removeprefix("router_"): value for name, value in variables.items()}})

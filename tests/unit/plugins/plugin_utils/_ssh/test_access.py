@@ -18,6 +18,7 @@ from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
 from ansible.vars.manager import VariableManager
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import role_input
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.access import Inspection, SshAccess
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.connection import ACCEPT_NEW
@@ -62,7 +63,7 @@ class Home:
 
     def added(self) -> dict[str, Any]:
         """Return the variables that nat-a gets in addition to the inventory's."""
-        return self._access().entries(build_pair(self.wanted, FOUND).hosts())[0]["connection"]
+        return self._access().entries(role_input.hosts(build_pair(self.wanted, FOUND)))[0]["connection"]
 
 
 @pytest.fixture

@@ -12,6 +12,7 @@ from typing import Any
 import pytest
 import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import existing
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import role_input
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 
 from tests.support.plugins.sample_pair import (
@@ -64,8 +65,8 @@ def test_the_nodes_get_the_same_variables_as_from_site(change: Callable[..., Non
     wanted, found = copy.deepcopy(WANTED), copy.deepcopy(FOUND)
     change(wanted, found)
     pair = build_pair(wanted, found)
-    document = {key: value for key, value in pair.document().items() if key != "client_cidrs"}
-    for host in pair.hosts():
+    document = {key: value for key, value in role_input.document(pair).items() if key != "client_cidrs"}
+    for host in role_input.hosts(pair):
         told = existing.variables(document, host["name"])
         assert told == {name: host["variables"][name] for name in told}
         assert len(told) > 10

@@ -11,8 +11,9 @@ import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Step, preview
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import escape_filter
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks.preflight import problems
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import health, role_input
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import discovery_filters
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import discovery_filters
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.factory import build_plan
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import remove_rest
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import managed_policies
@@ -197,7 +198,7 @@ def test_clients_routes_to_a_gateway_that_is_gone_are_named() -> None:
     found = copy.deepcopy(FOUND)
     gone = {"DestinationIpv6CidrBlock": "64:ff9b::/96", "NatGatewayId": "nat-1", "State": "blackhole"}
     found["tables"][1]["Routes"].append(gone)
-    troubles, warned = build_pair(WANTED, found).troubles()
+    troubles, warned = health.check(build_pair(WANTED, found))
     assert troubles == []
     assert "64:ff9b::/96 (rtb-clients) are lost" in " ".join(warned)
 
@@ -221,9 +222,9 @@ def test_an_instance_without_the_pairs_profile_is_no_host() -> None:
     found = copy.deepcopy(FOUND)
     found["instances"][0] = stranger()
     pair = build_pair(WANTED, found)
-    assert pair.hosts() == []
+    assert role_input.hosts(pair) == []
     assert "i-stranger has the tags of nat-a, but not the instance profile nat-eu-west-1" in " ".join(
-        pair.troubles()[0]
+        health.check(pair)[0]
     )
     refused, _warned = problems(account(place={"instances": [stranger()]}))
     assert [each for each in refused if each.startswith("i-stranger has the tags of nat-a")]
@@ -236,7 +237,10 @@ def test_an_interface_on_an_instance_of_others_is_not_the_pairs() -> None:
     assert "eni-nat has the tags of the cluster's ENI, and is attached to i-stranger" in " ".join(refused)
     ended = {**instance("a", 10), "State": {"Name": "shutting-down"}}
     left = {**FOUND["interfaces"][0], "Attachment": {"InstanceId": "i-a"}}
-    assert build_pair(WANTED, {**FOUND, "interfaces": [left], "instances": [ended]}).foreign_instance_problems() == []
+    assert (
+        health.foreign_instance_problems(build_pair(WANTED, {**FOUND, "interfaces": [left], "instances": [ended]}))
+        == []
+    )
 
 
 @pytest.mark.parametrize("shown", [{}, {"CidrBlock": ""}], ids=["left out", "empty"])
@@ -250,7 +254,7 @@ def test_subnets_without_ipv4_do_no_harm(shown: dict[str, str]) -> None:
     }
     subnets = [*PLACE["subnets"], {**native, "AvailableIpAddressCount": 0}]
     assert problems(account(place={"subnets": subnets}, client_cidrs=[])) == ([], [])
-    assert build_pair(WANTED, {**FOUND, "subnets": [*FOUND["subnets"], native]}).troubles() == ([], [])
+    assert health.check(build_pair(WANTED, {**FOUND, "subnets": [*FOUND["subnets"], native]})) == ([], [])
     refused, _warned = problems(account(place={"subnets": [*PLACE["subnets"], native]}, subnet_id="subnet-ipv6"))
     assert "Subnet subnet-ipv6 is IPv6-only" in " ".join(refused)
 

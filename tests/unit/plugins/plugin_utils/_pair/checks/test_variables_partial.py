@@ -8,7 +8,7 @@ import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import preflight, variables
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import discovery_filters
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import discovery_filters
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, ControlNode
 
 from tests.support.plugins.sample_pair import PLACE, WANTED

@@ -7,6 +7,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import health, host_access, role_input
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 
@@ -26,11 +27,11 @@ from tests.support.plugins.sample_pair import (
 
 def told(pair: Pair) -> list[dict[str, Any]]:
     """The hosts of the inventory, each with its variables."""
-    return [{**host, **host["variables"]} for host in pair.hosts()]
+    return [{**host, **host["variables"]} for host in role_input.hosts(pair)]
 
 
 def test_a_healthy_cluster_has_no_problem() -> None:
-    assert look().troubles() == ([], [])
+    assert health.check(look()) == ([], [])
 
 
 CHANGES: dict[str, tuple[Change, list[str]]] = {
@@ -61,7 +62,7 @@ CHANGES: dict[str, tuple[Change, list[str]]] = {
 @pytest.mark.parametrize("name", CHANGES)
 def test_every_trouble_is_named(name: str) -> None:
     change, texts = CHANGES[name]
-    troubles, _warned = look(change).troubles()
+    troubles, _warned = health.check(look(change))
     assert [text for text in texts if not any(each.startswith(text) for each in troubles)] == [], troubles
 
 
@@ -82,7 +83,7 @@ def test_every_trouble_is_named(name: str) -> None:
 )  # fmt: skip
 def test_equivalent_descriptions_are_the_same(change: Change) -> None:
     pair = look(change)
-    assert pair.troubles() == ([], [])
+    assert health.check(pair) == ([], [])
     assert told(pair)[0]["cluster_route_table_ids"] == ["rtb-clients"]
     assert told(pair)[0]["router_eni_ip"] == "10.0.1.100"
 
@@ -120,7 +121,7 @@ def test_several_addresses_are_passed_as_the_first_and_the_last() -> None:
 
 
 def test_no_node_gets_the_variables_of_an_incomplete_cluster() -> None:
-    assert look(lambda wanted, found: found["instances"].pop()).hosts() == []
+    assert role_input.hosts(look(lambda wanted, found: found["instances"].pop())) == []
 
 
 def test_of_two_addresses_of_a_name_the_one_that_serves_counts() -> None:
@@ -133,15 +134,15 @@ def test_route_tables_of_another_account_are_checked_once_their_owner_has_had_ti
         found["vpcs"][0].update(OwnerId=OTHER)
         found["tables"][1]["Routes"] = []
 
-    assert [text for text in look(shared).troubles()[0] if "rtb-clients" in text]
+    assert [text for text in health.check(look(shared))[0] if "rtb-clients" in text]
     asked = look(shared, asked=["rtb-clients"])
-    assert asked.troubles()[0] == []
+    assert health.check(asked)[0] == []
     assert told(asked)[0]["cluster_route_table_ids"] == []  # the hosts don't wait for it
 
 
 def test_in_two_azs_each_node_gets_both_egress_ips() -> None:
     pair = look(in_two_zones)
-    assert pair.troubles() == ([], [])
+    assert health.check(pair) == ([], [])
     first, second = told(pair)
     assert first["cluster_services"] == second["cluster_services"]
     assert [(each["name"], each["mark"], each["client_cidrs"]) for each in first["cluster_services"]] == [
@@ -162,7 +163,7 @@ def test_in_two_zones_a_missing_elastic_ip_is_named() -> None:
         found["addresses"].pop()
 
     pair = look(without)
-    assert pair.troubles()[0] == ["nat-b has no Elastic IP: run the playbook site"]
+    assert health.check(pair)[0] == ["nat-b has no Elastic IP: run the playbook site"]
     assert told(pair) == []
 
 
@@ -250,9 +251,9 @@ def test_a_host_is_reached_by_the_elastic_ip_that_it_was_given() -> None:
             address("nat-b host", "198.51.100.9", NetworkInterfaceId="eni-b"),
         ]
 
-    assert look(just_made).is_settled()
-    assert look(just_made).is_settled(["198.51.100.8"])
-    assert not look(just_made).is_settled(["198.51.100.7"])  # EC2 has given it, and does not list it yet
+    assert host_access.is_settled(look(just_made))
+    assert host_access.is_settled(look(just_made), ["198.51.100.8"])
+    assert not host_access.is_settled(look(just_made), ["198.51.100.7"])  # EC2 has given it, and does not list it yet
     assert [host["ansible_host"] for host in told(look(just_made))] == ["198.51.100.8", "198.51.100.9"]
 
 
@@ -262,22 +263,22 @@ def test_hosts_are_asked_for_until_ec2_shows_the_addresses_that_they_keep() -> N
         found["addresses"] += [address("nat-a host", "198.51.100.8"), address("nat-b host", "198.51.100.9")]
 
     assert look(not_shown_yet).is_complete()
-    assert not look(not_shown_yet).is_settled()
-    assert look().is_settled()
-    assert not look(
-        lambda _wanted, found: found["instances"][0]["NetworkInterfaces"][0].pop("Association")
-    ).is_settled()
+    assert not host_access.is_settled(look(not_shown_yet))
+    assert host_access.is_settled(look())
+    assert not host_access.is_settled(
+        look(lambda _wanted, found: found["instances"][0]["NetworkInterfaces"][0].pop("Association"))
+    )
 
 
 def test_the_report_of_a_lost_node_allows_a_login_to_the_other_one() -> None:
     def lost(wanted: dict[str, Any], found: dict[str, Any]) -> None:
         found["instances"].pop()
 
-    assert look(lost).next_steps() == (
+    assert host_access.next_steps(look(lost)) == (
         "The playbook site brings nat-b back. To log in: ssh admin@203.0.113.10. sudo evernat status shows the"
         " active node."
     )
-    assert look(lambda wanted, found: found["instances"].clear()).next_steps() == (
+    assert host_access.next_steps(look(lambda wanted, found: found["instances"].clear())) == (
         "The playbook site brings nat-a and nat-b back."
     )
 
@@ -286,6 +287,6 @@ def test_the_addresses_that_a_failed_first_run_has_got_are_used() -> None:
     """Later, one without a host is that of a lost one."""
     got = address("nat-a host", "198.51.100.8")
     wanted, begun = {**WANTED, "replace_hosts": True}, {**FOUND, "instances": [], "interfaces": [], "addresses": [got]}
-    assert build_pair(wanted, begun).spare_elastic_ips == []
-    assert build_pair(wanted, {**begun, "interfaces": FOUND["interfaces"]}).spare_elastic_ips == [got]
-    assert build_pair(wanted, {**begun, "instances": [instance("b", 11)]}).spare_elastic_ips == [got]
+    assert build_pair(wanted, begun).addresses.spare == []
+    assert build_pair(wanted, {**begun, "interfaces": FOUND["interfaces"]}).addresses.spare == [got]
+    assert build_pair(wanted, {**begun, "instances": [instance("b", 11)]}).addresses.spare == [got]

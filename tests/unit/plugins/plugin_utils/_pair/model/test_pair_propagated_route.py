@@ -8,6 +8,7 @@ import copy
 from typing import Any
 
 import pytest
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import health
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import remove_rest
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import TeardownScope
@@ -31,7 +32,7 @@ def found(request: pytest.FixtureRequest) -> dict[str, Any]:
 
 def test_a_pair_that_serves_has_no_trouble(found: dict[str, Any]) -> None:
     pair = build_pair(copy.deepcopy(WANTED), found)
-    assert pair.troubles() == ([], [])
+    assert health.check(pair) == ([], [])
     assert pair.routed_table_ids == ["rtb-clients"]
 
 

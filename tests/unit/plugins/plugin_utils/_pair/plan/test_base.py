@@ -74,8 +74,8 @@ def test_a_node_keeps_its_address_when_replacement_is_turned_off() -> None:
     hosts = copy.deepcopy(FOUND["instances"])
     hosts[0]["NetworkInterfaces"][0]["Association"] = {"PublicIp": own["PublicIp"], "IpOwnerId": ACCOUNT}
     pair = build_pair(WANTED, {**FOUND, "instances": hosts, "addresses": addresses})
-    assert pair.host_address_names == ["nat-a host"]
-    assert pair.spare_elastic_ips == []
+    assert pair.addresses.names_for_hosts == ["nat-a host"]
+    assert pair.addresses.spare == []
 
 
 def test_a_lost_host_that_has_a_group_keeps_its_address() -> None:
@@ -88,8 +88,8 @@ def test_a_lost_host_that_has_a_group_keeps_its_address() -> None:
         "host_interfaces": [kept],
     }
     wanted = {**WANTED, "replace_hosts": True}
-    assert build_pair(wanted, {**lost, "scaling_groups": [{"AutoScalingGroupName": "nat-b"}]}).spare_elastic_ips == []
-    assert build_pair(wanted, lost).spare_elastic_ips == [own]
+    assert build_pair(wanted, {**lost, "scaling_groups": [{"AutoScalingGroupName": "nat-b"}]}).addresses.spare == []
+    assert build_pair(wanted, lost).addresses.spare == [own]
 
 
 def test_all_problems_are_reported_together() -> None:
