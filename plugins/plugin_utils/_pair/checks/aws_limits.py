@@ -14,6 +14,7 @@ import unicodedata
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import Settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import managed_policies
 
 MAX_PATH_LENGTH = 512
@@ -25,7 +26,7 @@ POLICY_ARN_PATTERN = re.compile(
 MAX_ENI_IP_COUNT = 255  # the addresses differ only in their last number. Each instance type has a lower limit
 
 
-def problems(wanted: Mapping[str, Any]) -> Iterator[str]:
+def problems(wanted: Settings) -> Iterator[str]:
     yield from _check_tags(wanted["tags"])
     yield from _check_role_path(wanted["role_path"])
     yield from _check_policies(wanted["managed_policies"], wanted["permissions_boundary"])

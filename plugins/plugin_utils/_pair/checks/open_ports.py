@@ -6,17 +6,18 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
-from typing import Any
+from collections.abc import Iterator
 
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import Settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import cidr_problem
 
 SECURITY_GROUP_ID = re.compile("sg-[0-9a-f]{8,17}")
 
 
-def problems(wanted: Mapping[str, Any]) -> Iterator[str]:
+def problems(wanted: Settings) -> Iterator[str]:
     """Yield an error for each invalid port or source. `wanted` holds the provision role's variables."""
-    ports_by_variable = {"provision_ssh_port": [] if wanted.get("ssh_port") is None else [wanted["ssh_port"]]}
+    ssh_port = wanted.get("ssh_port")
+    ports_by_variable = {"provision_ssh_port": [] if ssh_port is None else [ssh_port]}
     ports_by_variable["provision_open_ports"] = [entry["port"] for entry in wanted["open_ports"]]
     for name, ports in ports_by_variable.items():
         yield from (

@@ -14,6 +14,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from typing import Literal
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
@@ -186,7 +187,9 @@ def _check_placement(account: Account) -> Iterator[str]:
             yield f"There is no route table {table} (provision_route_table_ids) in {pair.vpc_id}."
 
 
-def _check_tag_matches(account: Account, option: str, ids: Sequence[str]) -> Iterator[str]:
+def _check_tag_matches(
+    account: Account, option: Literal["vpc_tags", "subnet_tags", "route_table_tags"], ids: Sequence[str]
+) -> Iterator[str]:
     is_many = option == "route_table_tags"
     if not (len(ids) == 1 or (ids and is_many)):
         yield (

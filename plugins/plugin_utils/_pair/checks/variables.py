@@ -14,16 +14,20 @@ import re
 import unicodedata
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from typing import Any
+from typing import Any, Literal, cast
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import resource_ids
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import aws_limits, open_ports
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spot
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import is_absent
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import (
+    HostEntry,
+    Network,
+    Settings,
+    is_absent,
+)
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
 
-Settings = Mapping[str, Any]
 MAX_HOSTS = 8
 PAIR_NAME_PATTERN = re.compile(r"(?!sg-)[a-z][a-z0-9-]{0,19}")  # the cluster's name
 HOST_NAME_PATTERN = re.compile("[a-z0-9][a-z0-9-]{0,19}")
@@ -44,7 +48,7 @@ SINGLE_AZ_VARIABLES = (
     "client_cidrs",
 )
 # For each variable, the pattern that AWS accepts and the error message.
-AWS_FORMATS = {
+AWS_FORMATS: dict[Literal["public_key", "image_owner", "permissions_boundary"], tuple[str, str]] = {
     # The message omits the value, which may be a private key.
     "public_key": (
         r"((ssh-rsa|ssh-ed25519) AAAA.*)?",
@@ -67,9 +71,9 @@ NO_PAIR_MESSAGE = (
 )
 
 
-def normalize(wanted: Settings) -> dict[str, Any]:
+def normalize(wanted: Mapping[str, Any]) -> Settings:
     """Return the variables with IDs, regions and addresses in AWS's notation. `wanted` may be incomplete."""
-    return {key: _normalize_value(key, value) for key, value in wanted.items()}
+    return cast(Settings, {key: _normalize_value(key, value) for key, value in wanted.items()})
 
 
 def _normalize_value(key: str, value: Any) -> Any:
@@ -128,13 +132,14 @@ def contradictions(wanted: Settings) -> list[str]:
     return [*found, *(_check_per_zone(wanted, homes) if homes else _check_placement(wanted)), *spot.problems(wanted)]
 
 
-def without_invalid(wanted: Settings, invalid: Collection[str]) -> dict[str, Any]:
+def without_invalid(wanted: Settings, invalid: Collection[str]) -> Settings:
     """Return the variables with the `invalid` ones reset, so that the rest can still be checked against AWS."""
     names = {each.partition(".")[0].partition("_")[2] for each in invalid}
     hosts = [host for host in wanted["hosts"] if not is_absent(host)]
     count = wanted["eni_ip_count"]
+    reset = {key: type(value)() if key in names else value for key, value in wanted.items()}
     return {
-        **{key: type(value)() if key in names else value for key, value in wanted.items()},
+        **cast(Settings, reset),
         "name": usable_name(wanted["name"]),
         "region": wanted["region"],
         "network": _checkable_network(wanted) if "network" in names else wanted["network"],
@@ -143,9 +148,9 @@ def without_invalid(wanted: Settings, invalid: Collection[str]) -> dict[str, Any
     }
 
 
-def _checkable_network(wanted: Settings) -> dict[str, Any]:
+def _checkable_network(wanted: Settings) -> Network:
     """Reduce an invalid provision_network to its zone, the only part that can be checked against AWS."""
-    is_existing = any(wanted[key] or wanted[tags] for key, tags in TAG_VARIABLES.items())
+    is_existing = any(wanted.get(key) or wanted.get(tags) for key, tags in TAG_VARIABLES.items())
     zone = wanted["network"].get("zone")
     return {} if is_existing or not zone else {"zone": zone, "cidr": "", "public_cidr": "", "private_cidrs": []}
 
@@ -172,7 +177,7 @@ def conflicts_between_pairs(pairs: Mapping[str, Settings]) -> list[str]:
     return found
 
 
-def _check_hosts(hosts: Sequence[Settings], limit: int) -> Iterator[str]:
+def _check_hosts(hosts: Sequence[HostEntry], limit: int) -> Iterator[str]:
     names, absent = [host["name"] for host in hosts], [host["name"] for host in hosts if is_absent(host)]
     if names[len(names) - len(absent) :] != absent:
         yield (
@@ -189,7 +194,7 @@ def _check_hosts(hosts: Sequence[Settings], limit: int) -> Iterator[str]:
         )
 
 
-def _check_failover(wanted: Settings, homes: Sequence[Settings]) -> Iterator[str]:
+def _check_failover(wanted: Settings, homes: Sequence[HostEntry]) -> Iterator[str]:
     """Yield errors for variables that the chosen failover method does not support."""
     if homes and wanted.get("failover") == "floating_eni":
         yield (
@@ -207,7 +212,7 @@ def _check_failover(wanted: Settings, homes: Sequence[Settings]) -> Iterator[str
         yield f"provision_elastic_ips names {', '.join(wanted['elastic_ips'])}, {limit} one egress IP. Keep one, {fix}"
 
 
-def _check_per_zone(wanted: Settings, homes: Sequence[Settings]) -> Iterator[str]:
+def _check_per_zone(wanted: Settings, homes: Sequence[HostEntry]) -> Iterator[str]:
     """Yield the errors specific to the per-zone topology."""
     hosts = [host for host in wanted["hosts"] if not is_absent(host)]
     without = [host["name"] for host in hosts if not host.get("subnet_id")]
@@ -227,7 +232,7 @@ def _check_per_zone(wanted: Settings, homes: Sequence[Settings]) -> Iterator[str
     if max(Counter(tables).values()) > 1:
         named = ", ".join(tables)
         yield f"provision_hosts: a route table is named twice in {named}. Assign each table to one host only."
-    others = [f"provision_{name}" for name in SINGLE_AZ_VARIABLES if wanted[name]]
+    others = [f"provision_{name}" for name in SINGLE_AZ_VARIABLES if wanted.get(name)]
     if others:
         yield (
             f"{' and '.join(others)} {'is' if len(others) == 1 else 'are'} for a single-AZ cluster. Leave"
@@ -259,7 +264,9 @@ def _check_required(wanted: Settings) -> Iterator[str]:
 
 def _check_placement(wanted: Settings) -> Iterator[str]:
     """Yield errors if the location of a single-AZ cluster is specified twice."""
-    pairs = {key: [f"provision_{each}" for each in (key, tags) if wanted[each]] for key, tags in TAG_VARIABLES.items()}
+    pairs = {
+        key: [f"provision_{each}" for each in (key, tags) if wanted.get(each)] for key, tags in TAG_VARIABLES.items()
+    }
     named = [name for names in pairs.values() for name in names]
     if not wanted["network"]:
         yield from (f"{' and '.join(each)} are mutually exclusive: remove one." for each in pairs.values() if each[1:])
@@ -326,7 +333,7 @@ def _check_addresses(wanted: Settings) -> Iterator[str]:
         yield f"provision_eni_ip_count is {count}: the ENI needs at least one address."
 
 
-def _check_counts(wanted: Settings, homes: Sequence[Settings]) -> Iterator[str]:
+def _check_counts(wanted: Settings, homes: Sequence[HostEntry]) -> Iterator[str]:
     """Yield errors if the numbers of private IPs and Elastic IPs do not fit the other variables."""
     if wanted.get("failover") == "elastic_ip" and not homes:
         return  # _check_failover has stricter limits

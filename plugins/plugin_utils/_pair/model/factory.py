@@ -13,19 +13,20 @@ from collections.abc import Collection
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import JsonObject
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import Settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.shared_eni import SharedEniPair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.single_zone_eip import SingleZoneEipPair
 
 
-def build_pair(wanted: JsonObject, found: JsonObject, asked: Collection[str] = ()) -> Pair:
+def build_pair(
+    wanted: Settings, found: JsonObject, asked: Collection[str] = (), shares_moving_tables: bool = False
+) -> Pair:
     """Return the model of a cluster: per-zone if any host has route tables of its own, otherwise single-AZ.
 
-    wanted: the provision role's variables.
-    found: the resources discovered in AWS.
-    asked: the IDs of route tables with a pending change, which only the account that owns the shared VPC can make.
+    Pair describes the arguments.
     """
     if any(host.get("route_table_ids") for host in wanted["hosts"]):
-        return PerZonePair(wanted, found, asked)
+        return PerZonePair(wanted, found, asked, shares_moving_tables)
     if wanted.get("failover") == "elastic_ip":
-        return SingleZoneEipPair(wanted, found, asked)
-    return SharedEniPair(wanted, found, asked)
+        return SingleZoneEipPair(wanted, found, asked, shares_moving_tables)
+    return SharedEniPair(wanted, found, asked, shares_moving_tables)

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import PAIR_TAG, escape_filter, tag_filters
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import Settings
 
 SITE = ""  # the owner of a cluster that the playbook `site` has created
 VPCS, SUBNETS, TABLES = "Vpcs", "Subnets", "RouteTables"  # keys of EC2's responses
@@ -74,27 +75,32 @@ class Candidate(NamedTuple):
 Evidence = Sequence[tuple[Reference, Collection[str]]]
 
 
-def references(wanted: Mapping[str, Any]) -> list[Reference]:
+def references(wanted: Settings) -> list[Reference]:
     """Return the references of the provision role's variables, which have no prefix and may be incomplete."""
     found = []
-    for kind, key in ((VPCS, "vpc_id"), (SUBNETS, "subnet_id")):
-        if wanted.get(key):
-            found.append(Reference(f"provision_{key}", kind, wanted[key]))
+    if vpc_id := wanted.get("vpc_id"):
+        found.append(Reference("provision_vpc_id", VPCS, vpc_id))
+    if subnet_id := wanted.get("subnet_id"):
+        found.append(Reference("provision_subnet_id", SUBNETS, subnet_id))
     found += [Reference("provision_route_table_ids", TABLES, each) for each in wanted.get("route_table_ids") or ()]
     for host in wanted.get("hosts") or ():
         if host.get("subnet_id"):
             found.append(Reference("provision_hosts", SUBNETS, host["subnet_id"]))
         found += [Reference("provision_hosts", TABLES, each) for each in host.get("route_table_ids") or ()]
-    for kind, key in ((VPCS, "vpc_tags"), (SUBNETS, "subnet_tags"), (TABLES, "route_table_tags")):
-        if wanted.get(key):
-            found.append(Reference(f"provision_{key}", kind, filters=tag_filters(wanted[key])))
+    for variable, kind, tags in (
+        ("provision_vpc_tags", VPCS, wanted.get("vpc_tags")),
+        ("provision_subnet_tags", SUBNETS, wanted.get("subnet_tags")),
+        ("provision_route_table_tags", TABLES, wanted.get("route_table_tags")),
+    ):
+        if tags:
+            found.append(Reference(variable, kind, filters=tag_filters(tags)))
     if cidr := (wanted.get("network") or {}).get("cidr"):
         filters = {"tag:Name": escape_filter(wanted["name"]), "cidr": cidr}
         found.append(Reference("provision_network", VPCS, filters=filters))
     return found
 
 
-def of_site(wanted: Mapping[str, Any]) -> Selector:
+def of_site(wanted: Settings) -> Selector:
     """Return the selector for a command that works only on clusters of the playbook `site`."""
     return Selector(wanted["name"], references(wanted), SITE)
 

@@ -38,6 +38,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found impo
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.nat64_routes import Nat64Routes
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.replacement import Replacement
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import (
+    HostEntry,
     Settings,
     is_absent,
 )
@@ -57,12 +58,16 @@ class Pair(ABC):
     wanted: the provision role's variables, without the prefix `provision_`.
     found: the EC2 responses for the cluster and its VPC, as nat_pair_info returns them.
     asked: the IDs of route tables with a pending change, which only the account that owns the shared VPC can make.
+    shares_moving_tables: every egress IP serves the clients of moving_table_ids, as they need until their routes move.
     """
 
-    def __init__(self, wanted: Settings, found: JsonObject, asked: Collection[str] = ()) -> None:
+    def __init__(
+        self, wanted: Settings, found: JsonObject, asked: Collection[str] = (), shares_moving_tables: bool = False
+    ) -> None:
         self.wanted = wanted
         self.found = found
         self.asked = asked
+        self.shares_moving_tables = shares_moving_tables
         self.name: str = wanted["name"]
         self.has_nat64 = bool(wanted.get("nat64"))
         self.iam_name = f"{self.name}-{found['region']}"  # IAM is global, and another region may use the same name
@@ -199,7 +204,7 @@ class Pair(ABC):
         """Return the entries of role_input.document() that describe the floating ENI."""
         return {}
 
-    def zone_of(self, host: Settings) -> dict[str, Any]:
+    def zone_of(self, host: HostEntry) -> dict[str, Any]:
         """Return the entries of a node in role_input.document() that describe its own ENI and clients."""
         return {}
 
@@ -277,7 +282,7 @@ class Pair(ABC):
 
     # --- instances, ENIs and route tables
 
-    def full_name(self, host: Settings) -> str:
+    def full_name(self, host: HostEntry) -> str:
         return f"{self.name}-{host['name']}"
 
     @cached_property

@@ -21,7 +21,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes i
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import cidrs, host_vars
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import JsonObject
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair, Slot
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import is_absent
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import HostEntry, is_absent
 
 
 class PerZonePair(Pair):
@@ -30,7 +30,7 @@ class PerZonePair(Pair):
     hosts_need_addresses = True  # EC2 assigns no public IP to an instance that starts with two ENIs
 
     @cached_property
-    def homes(self) -> list[JsonObject]:
+    def homes(self) -> list[HostEntry]:
         """The hosts that have client route tables, even with `state: absent`. Any other host is only a standby."""
         return [host for host in self.wanted["hosts"] if host.get("route_table_ids")]
 
@@ -94,19 +94,19 @@ class PerZonePair(Pair):
 
     @property
     def _shared_tables(self) -> list[str]:
-        return self.moving_table_ids if self.wanted.get("shares_moving_tables") else []
+        return self.moving_table_ids if self.shares_moving_tables else []
 
-    def _derived_clients(self, home: JsonObject) -> list[str]:
+    def _derived_clients(self, home: HostEntry) -> list[str]:
         """Return the VPC for an only egress IP. Otherwise return the subnets that are assigned or routed to `home`."""
         if len(self.homes) == 1:
             return self._led_by_subnet(self._vpc_without_nodes)
         return [*self.cidrs_using(home["route_table_ids"]), *self.cidrs_using(self._unlisted_tables_of(home))]
 
-    def _ipv6_clients_of(self, home: JsonObject) -> list[str]:
+    def _ipv6_clients_of(self, home: HostEntry) -> list[str]:
         tables = [*home["route_table_ids"], *self._unlisted_tables_of(home), *self._shared_tables]
         return self._ipv6_clients(tables, admits_vpc=len(self.homes) == 1 and not home.get("client_cidrs"))
 
-    def _unlisted_tables_of(self, home: JsonObject) -> list[str]:
+    def _unlisted_tables_of(self, home: HostEntry) -> list[str]:
         return [table for table, name in self._unlisted_tables.items() if name == self.full_name(home)]
 
     @property
@@ -275,7 +275,7 @@ class PerZonePair(Pair):
             if home == name and address
         }
 
-    def zone_of(self, host: JsonObject) -> dict[str, Any]:
+    def zone_of(self, host: HostEntry) -> dict[str, Any]:
         name = self.full_name(host)
         return {
             **({} if is_absent(host) else self._interface_of(name)),

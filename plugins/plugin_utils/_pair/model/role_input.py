@@ -11,7 +11,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_access, host_vars
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import (
-    Settings,
+    HostEntry,
     is_absent,
 )
 
@@ -37,7 +37,7 @@ def document(pair: Pair) -> dict[str, Any]:
     }
 
 
-def _node(pair: Pair, host: Settings) -> dict[str, Any]:
+def _node(pair: Pair, host: HostEntry) -> dict[str, Any]:
     name = pair.full_name(host)
     if is_absent(host):
         return {"name": name, "state": "absent"}

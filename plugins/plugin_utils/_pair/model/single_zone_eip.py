@@ -13,8 +13,8 @@ from collections.abc import Mapping
 from functools import cached_property
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import name_of
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import JsonObject
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.per_zone import PerZonePair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import HostEntry
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.single_zone import SingleZonePair
 
 
@@ -22,14 +22,14 @@ class SingleZoneEipPair(SingleZonePair, PerZonePair):
     """Two instances that fail over by moving an Elastic IP and the client routes."""
 
     @cached_property
-    def homes(self) -> list[JsonObject]:
+    def homes(self) -> list[HostEntry]:
         clients = self._led_by_subnet(self.client_cidrs)
         return [{**self.present[0], "route_table_ids": self.route_table_ids, "client_cidrs": clients}]
 
     def _default_clients(self) -> list[str]:
         return self._vpc_without_nodes
 
-    def _ipv6_clients_of(self, home: JsonObject) -> list[str]:
+    def _ipv6_clients_of(self, home: HostEntry) -> list[str]:
         return self.client_ipv6_cidrs
 
     def position_problems(self) -> list[str]:

@@ -8,13 +8,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
-from typing import Any
+from collections.abc import Iterator
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import is_absent, replaces_hosts
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import (
+    Settings,
+    is_absent,
+    replaces_hosts,
+)
 
 
-def hosts(wanted: Mapping[str, Any]) -> list[str]:
+def hosts(wanted: Settings) -> list[str]:
     """Return the full names of the hosts that run as Spot Instances.
 
     Only every second host does, because AWS may reclaim all Spot Instances in an AZ at once.
@@ -23,7 +26,7 @@ def hosts(wanted: Mapping[str, Any]) -> list[str]:
     return present[1::2] if wanted["spot"] else []
 
 
-def problems(wanted: Mapping[str, Any]) -> Iterator[str]:
+def problems(wanted: Settings) -> Iterator[str]:
     """Yield an error if Spot is enabled without automatic replacement."""
     if wanted["spot"] and not replaces_hosts(wanted):
         why = "cluster_fencing is aws" if wanted["replace_hosts"] else "provision_replace_hosts is false"

@@ -22,6 +22,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity i
     Reference,
     Selector,
 )
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import Settings
 
 AwsObject = Mapping[str, Any]
 ACCOUNT_SECONDS = 10.0  # the account is only printed, so an unreachable STS must not hold up a bypass
@@ -33,7 +34,7 @@ LOOKUPS = {
 }
 
 
-def site_cluster(wanted: Mapping[str, Any], region: str) -> Plan:
+def site_cluster(wanted: Settings, region: str) -> Plan:
     """Return the Identity of the cluster that the provision role's variables describe, or raise Refused."""
     cluster, candidates = yield from _locate(identity.of_site(wanted), region, [])
     identity.check_exclusive(cluster, candidates)

@@ -35,7 +35,11 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.replaceability im
 from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import Host, find, find_customer_key
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import spot
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import is_absent, replaces_hosts
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import (
+    Settings,
+    is_absent,
+    replaces_hosts,
+)
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import images, placement_group, user_tags
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.autoscaling import (
     disable_replacement,
@@ -52,7 +56,7 @@ WAIT_MESSAGE = (
 READY_MESSAGE = "The images are complete. Auto Scaling replaces a lost instance."
 
 
-def verify(wanted: Mapping[str, Any], disks: Disks, apis: Mapping[str, Any]) -> list[str]:
+def verify(wanted: Settings, disks: Disks, apis: Mapping[str, Any]) -> list[str]:
     """Return a warning for each reason why a host would not come back as it is. `wanted` has the role's variables."""
     if not replaces_hosts(wanted):
         return []
@@ -64,7 +68,7 @@ def verify(wanted: Mapping[str, Any], disks: Disks, apis: Mapping[str, Any]) -> 
 
 
 def run(
-    wanted: Mapping[str, Any], disks: Disks, apis: Mapping[str, Any], check_mode: bool, report: Callable[[str], None]
+    wanted: Settings, disks: Disks, apis: Mapping[str, Any], check_mode: bool, report: Callable[[str], None]
 ) -> dict[str, Any]:
     """Apply the changes and return the module's result, or raise Refused.
 
@@ -106,7 +110,7 @@ def run(
     return {"changed": bool(steps), "steps": steps, "warnings": warnings}
 
 
-def _discover(wanted: Mapping[str, Any], disks: Disks, apis: Mapping[str, Any]) -> tuple[list[Host], Requirements]:
+def _discover(wanted: Settings, disks: Disks, apis: Mapping[str, Any]) -> tuple[list[Host], Requirements]:
     names = [f"{wanted['name']}-{host['name']}" for host in wanted["hosts"] if not is_absent(host)]
     _steps, found = execute(
         find(wanted["name"], {name: disks.get(name, {}).get("revision", "") for name in names}), apis
@@ -123,7 +127,7 @@ def _with_disk(host: Host, disk: Mapping[str, Any]) -> Host:
     return host if disk.get("ready", True) else replace(host, revision="", is_ready=False)
 
 
-def _wanted_system(wanted: Mapping[str, Any]) -> str:
+def _wanted_system(wanted: Settings) -> str:
     """Return provision_system, or an empty string if the user's own AMI overrides it."""
     release = wanted["system"].partition("-")[2]
     return wanted["system"] if not wanted["image_id"] and f"-{release}-" in wanted["image_name"] else ""
@@ -137,14 +141,19 @@ def _eligible(hosts: Sequence[Host], required: Requirements, check_mode: bool) -
     return [host for host in hosts if host.instance]
 
 
-def _plans(pair: Mapping[str, Any], hosts: Sequence[Host], ec2: Ec2) -> dict[str, Callable[[], Plan]]:
+def _plans(settings: Settings, hosts: Sequence[Host], ec2: Ec2) -> dict[str, Callable[[], Plan]]:
     """Return a plan factory for each host."""
-    tags = user_tags.of_user(pair)
-    spread = placement_group.members(pair, placement_groups(ec2, pair["name"]))
+    tags = user_tags.of_user(settings)
+    spread = placement_group.members(settings, placement_groups(ec2, settings["name"]))
     wanted = ReplacementSettings(
-        pair["name"], pair["instance_type"], pair["other_instance_types"], tags, spot.hosts(pair), spread
+        settings["name"],
+        settings["instance_type"],
+        settings["other_instance_types"],
+        tags,
+        spot.hosts(settings),
+        spread,
     )
-    architectures = _architectures(ec2, pair["instance_type"])
+    architectures = _architectures(ec2, settings["instance_type"])
     return {
         host.name: partial(enable_replacement, _match_architecture(wanted, host, architectures), host) for host in hosts
     }
@@ -191,7 +200,7 @@ def _execute_all(
     return done, list(dict.fromkeys(problems)), denials, warnings
 
 
-def _permission_warning(wanted: Mapping[str, Any], denials: Sequence[Denied]) -> str:
+def _permission_warning(wanted: Settings, denials: Sequence[Denied]) -> str:
     reasons = {each.permission: str(each) for each in denials}
     return (
         f"Automatic replacement of {wanted['name']} is not up to date, because you lack the IAM permission"

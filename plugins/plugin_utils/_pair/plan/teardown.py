@@ -38,6 +38,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import te
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import gateways
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.found import is_live
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity, Mismatch
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import Settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import join_words
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import locate
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import (
@@ -203,7 +204,7 @@ def _readers(apis: Mapping[str, Any]) -> dict[str, Any]:
     return {service: api.with_deadline(READ_TIMEOUT_SECONDS) for service, api in apis.items()}
 
 
-def _identify(wanted: Mapping[str, Any], apis: Mapping[str, Any]) -> Identity:
+def _identify(wanted: Settings, apis: Mapping[str, Any]) -> Identity:
     try:
         cluster: Identity = execute(locate.site_cluster(wanted, apis["ec2"].region()), apis)[1]
     except Mismatch as error:

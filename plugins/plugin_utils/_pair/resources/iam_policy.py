@@ -18,9 +18,9 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG, PAIR_TAG
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import Settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import alarms
 
-Settings = Mapping[str, Any]
 PolicyDocument = dict[str, Any]
 
 

@@ -24,6 +24,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
     placement_group_name,
     tag_specifications,
 )
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import Settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
     TeardownScope,
@@ -38,13 +39,13 @@ MAX_INSTANCES = 7  # EC2's limit for one AZ
 DUPLICATE_CODE = "InvalidPlacementGroup.Duplicate"  # from a retry whose first response was lost
 
 
-def members(wanted: Mapping[str, Any], found: Sequence[AwsObject]) -> list[str]:
+def members(wanted: Settings, found: Sequence[AwsObject]) -> list[str]:
     """Return the hosts that launch in the group. `found` has the existing group with its name, if there is one."""
     exists = any(pair_of(each) == wanted["name"] for each in found)
     return _first_hosts(wanted) if exists and wanted.get("placement_group") is not False else []
 
 
-def _first_hosts(wanted: Mapping[str, Any]) -> list[str]:
+def _first_hosts(wanted: Settings) -> list[str]:
     return [f"{wanted['name']}-{host['name']}" for host in wanted["hosts"][:MAX_INSTANCES]]
 
 

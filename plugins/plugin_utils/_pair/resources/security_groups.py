@@ -21,6 +21,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
     tag_list,
     tag_specifications,
 )
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import Settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.teardown_scope import (
     TeardownScope,
     describe_interface,
@@ -84,7 +85,7 @@ NAT64_UNTRACKED_RULES = tuple(Rule("untracked NAT64 flows", each, 0, 65535, ANY_
 NAT64_EGRESS_RULE = Rule("NAT64", "-1", None, None, ANY_IPV6)
 
 
-def _cluster_rules(wanted: JsonObject) -> tuple[Rule, ...]:
+def _cluster_rules(wanted: Settings) -> tuple[Rule, ...]:
     hosts = len(wanted["hosts"])
     last = SYNC_PORT + (hosts - 1 if hosts > 2 else 0)
     return (
@@ -94,7 +95,7 @@ def _cluster_rules(wanted: JsonObject) -> tuple[Rule, ...]:
     )
 
 
-def host_rules(wanted: JsonObject, admin_cidrs: Sequence[str]) -> list[Rule]:
+def host_rules(wanted: Settings, admin_cidrs: Sequence[str]) -> list[Rule]:
     monitors, ssh = wanted["monitoring_cidrs"], wanted["ssh_port"]
     return [
         Rule(SSH, "tcp", ssh, ssh, merged_cidrs(admin_cidrs, _max_admin_rules(wanted))),
@@ -104,7 +105,7 @@ def host_rules(wanted: JsonObject, admin_cidrs: Sequence[str]) -> list[Rule]:
     ]
 
 
-def _open_port_rules(wanted: JsonObject) -> list[Rule]:
+def _open_port_rules(wanted: Settings) -> list[Rule]:
     """Return the rules for provision_open_ports. A rule's source is either a list of CIDRs or one group."""
     rules = []
     for opened in wanted["open_ports"]:
@@ -127,7 +128,7 @@ def admin_cidrs(group: JsonObject) -> list[str]:
 
 
 def interface_rules(
-    wanted: JsonObject, hosts_group: str, client_cidrs: Sequence[str], served: Sequence[str]
+    wanted: Settings, hosts_group: str, client_cidrs: Sequence[str], served: Sequence[str]
 ) -> list[Rule]:
     """Return the inbound rules of the forwarding ENIs. `served` lists the client CIDRs that are already allowed."""
     description = "echo from the hosts, by which the other one knows that the interface is served"
@@ -138,7 +139,7 @@ def interface_rules(
     ]
 
 
-def nat64_rules(wanted: JsonObject, client_cidrs: Sequence[str]) -> list[Rule]:
+def nat64_rules(wanted: Settings, client_cidrs: Sequence[str]) -> list[Rule]:
     """Return the additional inbound rules of the forwarding ENIs for these IPv6 clients."""
     return [
         Rule("NAT64 clients", "-1", None, None, merged_cidrs(client_cidrs, _max_nat64_rules(wanted))),
@@ -146,7 +147,7 @@ def nat64_rules(wanted: JsonObject, client_cidrs: Sequence[str]) -> list[Rule]:
     ]
 
 
-def nat64_problems(wanted: JsonObject, client_cidrs: Sequence[str]) -> Iterator[str]:
+def nat64_problems(wanted: Settings, client_cidrs: Sequence[str]) -> Iterator[str]:
     """Yield an error if the IPv6 clients need more rules than a security group can hold."""
     limit = _max_nat64_rules(wanted)
     count = len(merged_cidrs(client_cidrs, limit))
@@ -158,7 +159,7 @@ def nat64_problems(wanted: JsonObject, client_cidrs: Sequence[str]) -> Iterator[
         )
 
 
-def _max_nat64_rules(wanted: JsonObject) -> int:
+def _max_nat64_rules(wanted: Settings) -> int:
     """Return the number of rules available for IPv6 clients. The quota is per family, and a group counts in both."""
     return int(wanted["rules_per_group"]) - 1 - (len(NAT64_UNTRACKED_RULES) if wanted["untracked_flows"] else 0)
 
@@ -174,7 +175,7 @@ def served_cidrs(group: JsonObject) -> list[str]:
 
 
 def problems(
-    wanted: JsonObject, admin_cidrs: Sequence[str], client_cidrs: Sequence[str], served: Sequence[str]
+    wanted: Settings, admin_cidrs: Sequence[str], client_cidrs: Sequence[str], served: Sequence[str]
 ) -> list[str]:
     """Return an error if the networks need more rules than a security group can hold."""
     max_clients, max_admins = _max_client_rules(wanted, served), _max_admin_rules(wanted)
@@ -201,13 +202,13 @@ def problems(
     return [" ".join([*found, quota])] if found else []
 
 
-def _max_admin_rules(wanted: JsonObject) -> int:
+def _max_admin_rules(wanted: Settings) -> int:
     open_ports = sum(len(rule.sources) for rule in _open_port_rules(wanted))
     others = len(_cluster_rules(wanted)) + 1 + len(EXPORTER_PORTS) * len(wanted["monitoring_cidrs"]) + open_ports
     return int(wanted["rules_per_group"]) - others
 
 
-def _max_client_rules(wanted: JsonObject, served: Sequence[str]) -> int:
+def _max_client_rules(wanted: Settings, served: Sequence[str]) -> int:
     """Return the number of rules available for clients. The existing rules prove that at least that many fit."""
     others = 1 + (len(UNTRACKED_RULES) if wanted["untracked_flows"] else 0)
     return max(int(wanted["rules_per_group"]) - others, len(served))

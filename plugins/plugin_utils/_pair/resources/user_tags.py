@@ -18,6 +18,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.ownership import 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import missing_tags, pair_of, tag_list, tags_of
 from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info import Host
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import Settings
 from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.wording import join_words
 
 AwsObject = Mapping[str, Any]
@@ -38,7 +39,7 @@ class Resource(NamedTuple):
         return missing_tags(self.raw, {key: value for key, value in tags.items() if key not in own})
 
 
-def of_user(wanted: Mapping[str, Any]) -> dict[str, str]:
+def of_user(wanted: Settings) -> dict[str, str]:
     """Return provision_tags as AWS stores them."""
     return {str(key): str(value) for key, value in wanted["tags"].items()}
 
