@@ -19,7 +19,7 @@ import pytest
 from evernat.cli import cloudwatch, top, trace
 from evernat.egress import allow_list, seen
 from evernat.egress.policy import Policy
-from evernat.health import snapshot
+from evernat.health import saved_config
 from evernat.kernel import conntrack
 from evernat.pacemaker.names import Service
 from lab import ROOT
@@ -59,7 +59,7 @@ def vpc(folder: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Nat64Vpc]:
         config, command = made.config("a", "a"), str(made.file("a", "evernat-router"))
         settings = SimpleNamespace(data_path=command, service_id="test", mac_address=config.mac, private_ip=config.ip)
         service = Service("a" if made.nodes["a"]["cluster_services"] else "")
-        monkeypatch.setattr(snapshot, "settings_here", lambda: [(service, settings)])
+        monkeypatch.setattr(saved_config, "settings_here", lambda: [(service, settings)])
         yield made
 
 
@@ -72,7 +72,7 @@ def test_top_and_cloudwatch_count_each_connection_once(vpc: Nat64Vpc, capsys: py
     assert [(each["address"], each["connections"]) for each in shown["destinations"]] == [(SERVER, 2)]
 
     meter = cloudwatch.TrafficMeter()
-    meter.set_networks(vpc.on("a", top.networks_of, snapshot.settings_here()))
+    meter.set_networks(vpc.on("a", top.networks_of, saved_config.settings_here()))
     (totals,) = meter.total(top.connections_in(vpc.on("a", conntrack.dump, socket.AF_UNSPEC))).values()
     assert totals["ActiveConnectionCount"] == 2
 

@@ -42,7 +42,7 @@ trace.translator.RULES_FILE = "{folder}/nat64.rules"
 router = "{folder}/evernat-router"
 settings = SimpleNamespace(data_path=router, service_id="test", mac_address="{mac}", private_ip="{ip}")
 settings.link_config = lambda: None
-trace.snapshot.settings_here = lambda: [(SimpleNamespace(name=""), settings)]
+trace.saved_config.settings_here = lambda: [(SimpleNamespace(name=""), settings)]
 trace._explain = lambda *arguments: trace.Blocker("blocked", "")
 sys.exit(trace.main(["http://{server}:1000", *sys.argv[2:]]))
 """

@@ -20,7 +20,7 @@ from _evernat_core import gateway_ids
 from evernat.aws import cloudwatch
 from evernat.cli import top
 from evernat.egress import condition
-from evernat.health import snapshot
+from evernat.health import saved_config
 from evernat.kernel import conntrack, conntrack_stats, data_path, procfs
 from evernat.kernel.netconfig import find_link
 from evernat.kernel.netlink import Netlink
@@ -248,7 +248,7 @@ class Sampler:
 
     def next(self) -> list[MetricRow]:
         """Measure until the end of the current minute and return its rows. Raises OSError."""
-        active = list(snapshot.settings_here())
+        active = list(saved_config.settings_here())
         self._meter.set_networks(top.networks_of(active))
         if not active:
             self._receive_events(_seconds_to_next_minute())
@@ -278,7 +278,7 @@ class Sampler:
     def _gateway(self, service: str) -> str:
         """Return a service's NatGatewayId, and log unused keys of the setting once."""
         given, cluster = self._settings["gateways"], self._settings["pair"]
-        services = [each.name for each in snapshot.saved_services()]
+        services = [each.name for each in saved_config.saved_services()]
         warning = gateway_ids.unused_keys_warning(given, cluster, services)
         if warning and warning != self._warning:
             self._log("warning", action="cloudwatch", reason=warning)

@@ -10,7 +10,7 @@ from __future__ import annotations
 import sys
 
 from evernat.events import spool
-from evernat.health import alarms, metrics, notify, snapshot, troubles
+from evernat.health import alarms, collector, metrics, notify, troubles
 from evernat.state import alarms as alarm_files
 
 TYPE_CHECKING = False
@@ -23,7 +23,7 @@ SEND_SECONDS = 10.0
 
 
 def main(arguments: Sequence[str]) -> int:
-    snapshots = snapshot.take(is_root=True)
+    snapshots = collector.take(is_root=True)
     exit_code = metrics.write(snapshots, arguments[0]) if arguments else 0
     try:
         if spool.read_settings():  # event delivery is configured

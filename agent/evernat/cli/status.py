@@ -17,7 +17,7 @@ import time
 
 from evernat import __version__
 from evernat.egress.condition import ENFORCE
-from evernat.health import alarms, catalog, patch_runs, snapshot, troubles
+from evernat.health import alarms, catalog, collector, patch_runs, snapshot, troubles
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -42,7 +42,7 @@ RED, PLAIN = "\033[31m", "\033[0m"  # ANSI color codes
 def main(arguments: Sequence[str]) -> int:
     subcommand, options = (arguments[0] if arguments else ""), list(arguments[1:])
     if subcommand == "status" and options in ([], ["--json"]):
-        snapshots = snapshot.take(os.geteuid() == 0, pings_members=True)
+        snapshots = collector.take(os.geteuid() == 0, pings_members=True)
         problems = troubles.find_all(snapshots)
         if options:
             print(json.dumps(as_data(snapshots, problems), indent=2))
@@ -52,7 +52,7 @@ def main(arguments: Sequence[str]) -> int:
     if subcommand == "metrics" and len(options) < 2 and not "".join(options).startswith("-"):
         from evernat.health import metrics
 
-        return metrics.write(snapshot.take(os.geteuid() == 0), options[0] if options else "")
+        return metrics.write(collector.take(os.geteuid() == 0), options[0] if options else "")
     from evernat.cli import usage
 
     return usage.main(arguments)
@@ -76,7 +76,7 @@ def as_data(snapshots: Sequence[Snapshot], found: Sequence[Trouble]) -> dict[str
     first, links = snapshots[0], snapshot.by_link(snapshots)
     names = ("kind", "level", "host", "text", "remedy", "passes")
     data = {
-        "pair": first.pair or None,
+        "pair": first.cluster_name or None,
         "this_host": first.name,
         "version": __version__,
         "served": first.cluster and all(seen.cluster and seen.cluster.holder for seen in snapshots),
@@ -208,10 +208,10 @@ def headline(seen: Snapshot, now: float) -> str:
             return "The active node is unknown: only root may query Pacemaker. Run: sudo evernat status."
         return f"The active node for {what} is unknown: Pacemaker does not respond here."
     if not pair.holder:
-        return f"{seen.pair}: {_between_holders(seen, pair, what, now)}."
+        return f"{seen.cluster_name}: {_between_holders(seen, pair, what, now)}."
     here = ", this node," if pair.holder == seen.name else ""
     since = "" if pair.since is None else f" since {_timestamp(pair.since)} ({_duration(now - pair.since)})"
-    return f"{seen.pair}: {pair.holder}{here} is active for {what}{since}."
+    return f"{seen.cluster_name}: {pair.holder}{here} is active for {what}{since}."
 
 
 def _between_holders(seen: Snapshot, pair: Cluster, what: str, now: float) -> str:

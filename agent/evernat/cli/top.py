@@ -22,7 +22,7 @@ from _evernat_core import transit
 from evernat.cli import option_parser, usage
 from evernat.cli.top_traffic import Traffic
 from evernat.egress import condition
-from evernat.health import snapshot
+from evernat.health import saved_config
 from evernat.kernel import conntrack, data_path, syn_probe, translator
 
 TYPE_CHECKING = False
@@ -82,7 +82,7 @@ def main(arguments: Sequence[str]) -> int:
         sys.stderr.write("Only root may read the conntrack table. Run: sudo evernat top\n")
         return FAILED
     try:
-        networks = networks_of(snapshot.settings_here())
+        networks = networks_of(saved_config.settings_here())
         if not networks and not options.as_json:
             print("This node is not active for any clients. Run the command on the active node.")
             return DONE

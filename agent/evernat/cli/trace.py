@@ -21,7 +21,7 @@ from evernat.aws import resolver
 from evernat.aws.endpoint import FALLBACK_URL, address_of, ec2_endpoint, is_vpc_address
 from evernat.cli import usage
 from evernat.egress import condition
-from evernat.health import egress, fixes, reports, snapshot, troubles
+from evernat.health import egress, fixes, reports, saved_config, troubles
 from evernat.kernel import data_path, foreign_rules, ipv6_router, netconfig, syn_probe, translator
 from evernat.kernel.syn_probe import ProbeUnavailable
 from evernat.state import cutover, findings, managed
@@ -86,7 +86,9 @@ def main(arguments: Sequence[str]) -> int:
     results, reasons, unused = [], [], []
     with ThreadPoolExecutor() as pool:
         # JSON output covers only the probe: its consumers get the other findings from `status`.
-        traces = [(each, pool.submit(_trace, settings, url, as_json)) for each, settings in snapshot.settings_here()]
+        traces = [
+            (each, pool.submit(_trace, settings, url, as_json)) for each, settings in saved_config.settings_here()
+        ]
     for service, traced in traces:
         try:
             results.append({"service": service.name or None, **traced.result()})

@@ -20,7 +20,7 @@ import sys
 
 from _evernat_core import upgrades
 from _evernat_core.apt import PackageError
-from evernat.health import needs_restart, snapshot
+from evernat.health import collector, needs_restart
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -31,14 +31,14 @@ if TYPE_CHECKING:
 
 CLUSTER_PACKAGE_PATTERNS = ("^corosync$", "^pacemaker", "^conntrackd$")  # their maintainer scripts restart the daemons
 APT_CONFIG_FILE = "/run/evernat-apt.conf"  # apt reads it first (APT_CONFIG)
-PENDING_UPGRADES_FILE = snapshot.PENDING_UPGRADES_FILE  # file that lists the pending upgrades
+PENDING_UPGRADES_FILE = collector.PENDING_UPGRADES_FILE  # file that lists the pending upgrades
 LIST_SECONDS = 60.0  # timeout for apt to list them
 
 
 def main(arguments: Sequence[str]) -> int:
     try:
         if arguments == ["hold"]:
-            _write(APT_CONFIG_FILE, settings(all(map(may_restart, snapshot.take(True)))))
+            _write(APT_CONFIG_FILE, settings(all(map(may_restart, collector.take(True)))))
         elif arguments == ["tell"]:
             _write(needs_restart.OUTDATED_PIDS_FILE, needs_restart.format_outdated_pids())
             deferred = cluster_packages(upgrades.simulate_upgrade(LIST_SECONDS).packages)

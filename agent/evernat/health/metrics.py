@@ -62,7 +62,7 @@ def lines(snapshots: Sequence[Snapshot]) -> Iterator[str]:
         if known:
             yield f"# HELP evernat_{name} {help_text}\n# TYPE evernat_{name} {kind}\n"
         for labels, value in known:
-            named = {"pair": snapshots[0].pair, **labels}  # Prometheus treats an empty label as absent
+            named = {"pair": snapshots[0].cluster_name, **labels}  # Prometheus treats an empty label as absent
             pairs = ",".join(f'{label}="{_escape(text)}"' for label, text in named.items() if text)
             yield f"evernat_{name}{{{pairs}}} {value:.15g}\n"
 

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find each node's current instance ID, when a lost node left the cluster, and whether AWS would replace it.
 
-`evernat status` needs this (through snapshot.py) if Auto Scaling replaces lost instances, because a node then keeps its
-name but gets a new instance.
+`evernat status` needs this (through collector.py) if Auto Scaling replaces lost instances, because a node then keeps
+its name but gets a new instance.
 """
 
 from __future__ import annotations

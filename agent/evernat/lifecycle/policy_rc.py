@@ -38,9 +38,9 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def _is_active() -> bool:
-    from evernat.health import snapshot  # slow to import, and policy-rc.d runs for every upgraded unit
+    from evernat.health import saved_config  # slow to import, and policy-rc.d runs for every upgraded unit
 
-    return any(True for _service in snapshot.settings_here())
+    return any(True for _service in saved_config.settings_here())
 
 
 def _is_removed(unit: str) -> bool:

@@ -9,7 +9,7 @@ import os
 import time
 
 from _evernat_core.apt import PackageError, Postponed
-from evernat.health import snapshot
+from evernat.health import collector, snapshot
 from evernat.patching import board, obstacles, runs, steps, turns
 from evernat.state import change_marker, identity, patching, path_failure
 from evernat.state.patching import FAILED, REJOINING, STARTED, Progress, Settings
@@ -63,7 +63,7 @@ def _take_request() -> bool:
 
 
 def _view(settings: Settings, own: Progress, shown: dict[str, Progress]) -> turns.View:
-    snapshots = snapshot.take(is_root=True)
+    snapshots = collector.take(is_root=True)
     name = snapshots[0].name or os.uname().nodename
     hosts = snapshot.hosts_of(snapshots)
     members = {each: shown[each] for each, host in hosts.items() if host.online and each in shown}

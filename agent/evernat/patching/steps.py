@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from _evernat_core import apt_sources, upgrades
 from _evernat_core.apt import Apt, Postponed
-from evernat.health import needs_restart, snapshot
+from evernat.health import collector, needs_restart, saved_config
 from evernat.patching import obstacles
 from evernat.patching.turns import Findings
 from evernat.state import path_failure
@@ -83,7 +83,7 @@ def drain(name: str) -> None:
 def require_drained() -> None:
     """Wait until this node sees that the others carry all traffic. An update may have restarted its Pacemaker."""
     end = time.monotonic() + REJOIN_SECONDS
-    while not obstacles.is_drained(snapshot.take(is_root=True)):
+    while not obstacles.is_drained(collector.take(is_root=True)):
         if time.monotonic() >= end:
             raise StepError("was not restarted, because it does not see that the other nodes carry all traffic")
         time.sleep(RETRY_SECONDS)
@@ -114,7 +114,7 @@ def verify(boot: str) -> None:
 
 def prove(name: str, is_home: bool) -> None:
     """Take the traffic, and test it for a while. After a failure, hand the traffic back to another node."""
-    service_ids = [seen.settings.service_id for seen in snapshot.take(is_root=True) if seen.settings]
+    service_ids = [seen.settings.service_id for seen in collector.take(is_root=True) if seen.settings]
     has_failed_before = any(map(path_failure.read, service_ids))
     when = ", and had a path failure before this run" if has_failed_before else " after its updates"
     try:
@@ -163,7 +163,7 @@ def _forwarding_problem() -> str:
     """Simulate a client, and return what blocks it. AWS may still be applying the switchover."""
     for attempt in range(ATTEMPTS):
         time.sleep(RETRY_SECONDS if attempt else 0)
-        if not any(snapshot.settings_here()):
+        if not any(saved_config.settings_here()):
             return "the traffic has failed over to another node"
         done = process.run([COMMAND, "trace"], COMMAND_SECONDS)
         if done.returncode == 0:

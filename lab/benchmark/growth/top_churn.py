@@ -32,7 +32,7 @@ sys.path[:0] = [sys.argv[1] + "/agent", sys.argv[1] + "/plugins/module_utils"]
 from evernat.cli import top
 signal.signal(signal.SIGINT, signal.default_int_handler)
 top.networks_of = lambda _served: [({FIRST_CLIENT}, {FIRST_SERVER - 1}, "")]
-top.snapshot.settings_here = list
+top.saved_config.settings_here = list
 code = top.main(["--json", "--seconds", "86400"])
 print(time.process_time(), int(open("/proc/self/status").read().partition("VmHWM:")[2].split()[0]) / 1024)
 sys.exit(code)

@@ -207,7 +207,7 @@
   test: tests/unit/agent/kernel/test_netconfig_real_kernel.py::test_a_shared_interface
 
 - mutant: status reports a hung watcher as healthy
-  file: agent/evernat/health/snapshot.py
+  file: agent/evernat/health/collector.py
   old: abs(beat.age()) > MAX_AGE_SECONDS
   new: abs(beat.age()) < 0
   test: tests/unit/agent/health/test_snapshot.py::test_a_watcher_that_does_not_work
@@ -263,7 +263,7 @@
   test: tests/unit/agent/resources/eip/test_migrate.py::test_a_planned_move_that_fails_leaves_nothing_on_the_new_host
 
 - mutant: after a switchover, the old node fetches connections instead of sending them
-  file: agent/evernat/cli/move.py
+  file: agent/evernat/cli/move_steps.py
   old: '"-B" if move.old == move.seen.name'
   new: '"-n" if move.old == move.seen.name'
   test: tests/unit/agent/cli/test_move_connections.py::test_the_old_host_sends_and_the_new_one_fetches

@@ -38,12 +38,12 @@ OF_SERVICE = {
 SERVE = """
 import sys
 sys.path[:0] = [sys.argv[1]]
-from evernat.health import snapshot
+from evernat.health import saved_config
 from evernat.kernel import netconfig
 from evernat.pacemaker import cluster
-cib = snapshot._read_stored()
+cib = saved_config.read_cib()
 (kept,) = cluster.services(cib)
-netconfig.configure(snapshot._settings(snapshot.parse_saved_cib(cib, kept, [])[2], kept).link_config())
+netconfig.configure(saved_config.parse_settings(saved_config.parse_saved_cib(cib, kept, [])[2], kept).link_config())
 """
 
 

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from evernat.health import needs_restart, peers, replacements, snapshot
+from evernat.health import collector, needs_restart, peers, replacements, saved_config
 from evernat.kernel import conntrack_stats, data_path, foreign_rules, netconfig
 from evernat.pacemaker import commands, daemons
 from evernat.state import findings, restarts
@@ -54,8 +54,9 @@ class Host:
         self.is_unchanged = False
         self.files: list[str] = []  # of the watchers that were asked for
         self.paths: list[tuple[str | None, str]] = []  # the command and the memory of each data path that was checked
-        for name in ("PENDING_UPGRADES_FILE", "ELASTIC_IP_FILE", "INSTANCE_TYPE_FILE", "HOSTS_FILE", "CIB_FILE"):
-            patch.setattr(snapshot, name, str(folder / name))
+        for name in ("PENDING_UPGRADES_FILE", "ELASTIC_IP_FILE", "INSTANCE_TYPE_FILE", "HOSTS_FILE"):
+            patch.setattr(collector, name, str(folder / name))
+        patch.setattr(saved_config, "CIB_FILE", str(folder / "CIB_FILE"))
         patch.setattr(findings, "FINDINGS_FILE", f"{folder}/{{0}}.{{1}}")
         stand_ins: dict[Any, dict[str, Any]] = {
             commands: {"begin": self.begin, "wait": lambda *_: True, "end": lambda asked, *more: self.outputs[asked]},
@@ -69,12 +70,12 @@ class Host:
                 "missing": lambda path, deadline: self.check(path),
                 "repair_warnings": lambda path: ["repaired 3 times"],
             },
-            snapshot: {
+            collector: {
                 "lock_holder": lambda file: self.files.append(file) or self.watcher,
                 "read_beat": lambda file: self.beat,
                 "is_outdated": lambda file: self.is_outdated,
-                "_own_macs": lambda: ["02:00:00:26:61:18"],
             },
+            saved_config: {"own_macs": lambda: ["02:00:00:26:61:18"]},
             conntrack_stats: {
                 "connections": lambda: (120, 65536),
                 "capacity_warnings": lambda: ["full"],
@@ -111,5 +112,5 @@ class Host:
         (self.folder / name).write_text(text)
 
     def seen(self, *fields: str, is_root: bool = True) -> tuple[Any, ...]:
-        (found,) = snapshot.take(is_root)
+        (found,) = collector.take(is_root)
         return tuple(getattr(found, name) for name in fields)

@@ -55,7 +55,7 @@ def keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> No
     from evernat.aws import credentials, imds, resolver
     from evernat.egress import files
     from evernat.events import diagnosis, failures, spool
-    from evernat.health import snapshot
+    from evernat.health import collector
     from evernat.kernel import data_path
     from evernat.replication import markers, pickup
     from evernat.state import (
@@ -93,7 +93,7 @@ def keep_off_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> No
     monkeypatch.setattr(flags, "FLAG_FILE", str(tmp_path / "{}.{}"))
     monkeypatch.setattr(managed, "MANAGED_BY_FILE", str(tmp_path / "managed_by"))
     monkeypatch.setattr(terraform, "STATUS_FILE", str(tmp_path / "terraform.json"))
-    monkeypatch.setattr(snapshot, "SYNC_PORTS_FILE", str(tmp_path / "sync_ports"))
+    monkeypatch.setattr(collector, "SYNC_PORTS_FILE", str(tmp_path / "sync_ports"))
     monkeypatch.setattr(data_path, "STATE_FILE", str(tmp_path / "{}.path"))
     monkeypatch.setattr(directory, "PATH", str(tmp_path))
     monkeypatch.setattr(

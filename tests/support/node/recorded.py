@@ -7,7 +7,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from evernat.health import snapshot
+from evernat.health import saved_config
 from evernat.health.snapshot import Snapshot
 from evernat.pacemaker import cluster
 from evernat.watcher import decision
@@ -22,8 +22,8 @@ def seen(here: str = "nat-a", monitor: str = MONITOR, cib: str = CIB) -> Snapsho
     found = Snapshot()
     found.cluster = cluster.parse(monitor, cib)
     found.cluster.takers = {name: True for name in found.cluster.hosts if name != found.cluster.holder}
-    found.pair, found.name = found.cluster.name, here
-    found.settings = snapshot._settings(found.cluster.parameters)
+    found.cluster_name, found.name = found.cluster.name, here
+    found.settings = saved_config.parse_settings(found.cluster.parameters)
     found.here = here == "nat-a"
     _add_verdict(found)
     found.connections, found.connections_max = 120, 65536
@@ -38,8 +38,8 @@ def seen_in_zones(here: str = "nat-a", monitor: str = ZONES_MONITOR, cib: str = 
         found.service = service
         found.cluster = cluster.parse(monitor, cib, service, here)
         found.cluster.takers = {name: True for name in found.cluster.hosts if name != found.cluster.holder}
-        found.pair, found.name = found.cluster.name, here
-        found.settings = snapshot._settings(found.cluster.parameters, service)
+        found.cluster_name, found.name = found.cluster.name, here
+        found.settings = saved_config.parse_settings(found.cluster.parameters, service)
         found.elastic_ip = found.cluster.parameters["public_ip"]
         found.here = here == service.name
         _add_verdict(found)

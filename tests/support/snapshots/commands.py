@@ -13,7 +13,7 @@ from unittest import mock
 from _evernat_core.problems import KINDS
 from evernat import __version__
 from evernat.cli import move, status
-from evernat.health import snapshot
+from evernat.health import collector
 from evernat.health.snapshot import Snapshot
 from evernat.pacemaker import fence_agent
 from evernat.pacemaker.cluster import Step
@@ -48,7 +48,7 @@ def _all() -> Iterator[tuple[str, str]]:
         "a host whose Pacemaker is silent": [_silent(seen("nat-b"))],
     }.items():
         for command in ("status", "status --json", *(["metrics"] if "active" in name or "zones" in name else [])):
-            with mock.patch.object(snapshot, "take", return_value=surveys):
+            with mock.patch.object(collector, "take", return_value=surveys):
                 code, text = _typed(command)
             yield f"evernat {command}, on {name}: exit code {code}", text
     yield "evernat help", _typed("help")[1]

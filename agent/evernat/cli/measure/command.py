@@ -24,7 +24,7 @@ from _evernat_core.api import ApiError
 from evernat import __version__
 from evernat.cli import usage
 from evernat.cli.measure.base import Refused
-from evernat.health import snapshot, troubles
+from evernat.health import collector, troubles
 from evernat.kernel import netconfig
 from evernat.util.log import one_line
 from evernat.util.process import run
@@ -118,7 +118,7 @@ def _build_measurements(service: str) -> list[Measurement]:
     """Return a measurement for each selected service. Raises Refused unless the cluster is healthy."""
     if os.geteuid() != 0:
         raise Refused("this needs root")
-    snapshots = snapshot.take(is_root=True)
+    snapshots = collector.take(is_root=True)
     served = choose(snapshots, service)
     found = [trouble.text for trouble in troubles.find_all(snapshots) if trouble.blocks(problems.MEASURE)]
     if found:

@@ -122,10 +122,10 @@ class Kernel:
         self.served = [(SimpleNamespace(name=""), SimpleNamespace())]
         self.carried, self.asked = 0, 100
         self.heard = 0.0  # seconds
-        monkeypatch.setattr(cloudwatch.snapshot, "settings_here", lambda: iter(self.served))
+        monkeypatch.setattr(cloudwatch.saved_config, "settings_here", lambda: iter(self.served))
         monkeypatch.setattr(cloudwatch.top, "networks_of", lambda served: [(*NETWORKS[0][:2], "")] if served else [])
         monkeypatch.setattr(
-            cloudwatch.snapshot, "saved_services", lambda: [service for service, _unused in self.served]
+            cloudwatch.saved_config, "saved_services", lambda: [service for service, _unused in self.served]
         )
         monkeypatch.setattr(cloudwatch, "NodeCounters", lambda settings: self)
         monkeypatch.setattr(cloudwatch.conntrack, "dump", lambda _family: [message(CLIENT, 1, (1, self.carried, 0, 0))])

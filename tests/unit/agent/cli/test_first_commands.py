@@ -8,7 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from evernat.cli import move, status, top, trace, usage
+from evernat.cli import move, move_plan, move_report, move_steps, status, top, trace, usage
 from evernat.health.snapshot import Snapshot
 from evernat.kernel.data_path import DataPath
 from tests.support.node.recorded import seen, seen_in_zones
@@ -16,11 +16,11 @@ from tests.support.node.recorded import seen, seen_in_zones
 
 def drain(snapshots, *arguments, succeeds=True):
     options = move._options(["--from", "nat-a", *arguments])
-    planned = move.plan(snapshots, options)
+    planned = move_plan.plan(snapshots, options)
     assert planned
     for each in planned:
         each.holder = each.new if succeeds else each.old
-    return "\n".join(move.report_lines(planned, options))
+    return "\n".join(move_report.report_lines(planned, options))
 
 
 @pytest.mark.parametrize("arguments", [(), ("--check",)])
@@ -33,8 +33,8 @@ def test_a_drain_says_when_the_traffic_returns_and_how_to_prevent_that(arguments
 
 def test_in_the_playbooks_message_a_command_does_not_run_into_the_next_sentence(monkeypatch, capsys):
     monkeypatch.setattr(move.os, "geteuid", lambda: 0)
-    monkeypatch.setattr(move.commands, "begin", lambda argv, takes_input=False: None)
-    monkeypatch.setattr(move.snapshot, "take", lambda is_root: seen_in_zones())
+    monkeypatch.setattr(move_steps.commands, "begin", lambda argv, takes_input=False: None)
+    monkeypatch.setattr(move.collector, "take", lambda is_root: seen_in_zones())
     assert move.main(["--from", "nat-a", "--check", "--json"]) == 0
     text = json.loads(capsys.readouterr().out)["text"]
     assert "5 minutes. To prevent that, run: sudo crm_standby --node nat-a --update on. In standby mode," in text
@@ -64,7 +64,7 @@ def test_nothing_returns_after_a_failed_drain_or_with_a_floating_eni():
 def test_trace_needs_no_scheme(typed, url, monkeypatch):
     urls = []
     monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
-    monkeypatch.setattr(trace.snapshot, "settings_here", lambda: [(SimpleNamespace(name=""), None)])
+    monkeypatch.setattr(trace.saved_config, "settings_here", lambda: [(SimpleNamespace(name=""), None)])
     monkeypatch.setattr(trace, "_trace", lambda _settings, url, _is_json: urls.append(url) or {"passes": True})
     assert (trace.main(["--json", typed]), urls) == (trace.PASSES, [url])
 

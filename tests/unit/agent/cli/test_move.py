@@ -17,9 +17,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from evernat.cli import move
-from evernat.cli.move import Refused
-from evernat.health import snapshot, troubles
+from evernat.cli import move, move_downtime, move_plan, move_report, move_steps
+from evernat.cli.move_plan import Refused
+from evernat.health import collector, troubles
 from evernat.health.snapshot import Snapshot
 from evernat.pacemaker import cluster, commands
 from evernat.state import moves
@@ -46,7 +46,7 @@ def served_by(name: str, service: str = "eni", barred: str = "0", failure: str =
 def planned(snapshots: list[Snapshot], *arguments: str) -> list[tuple[str, str, str]]:
     options = move._options(arguments)
     assert options
-    return [(each.seen.service.name, each.old, each.new) for each in move.plan(snapshots, options)]
+    return [(each.seen.service.name, each.old, each.new) for each in move_plan.plan(snapshots, options)]
 
 
 @pytest.mark.parametrize(
@@ -116,7 +116,7 @@ def test_an_egress_ip_without_an_active_node_is_not_moved() -> None:
 
 
 def against(found: Snapshot, to: str = "nat-b") -> list[str]:
-    return move.find_blockers(move.Move(found, "nat-a", to))
+    return move_plan.find_blockers(move_plan.Move(found, "nat-a", to))
 
 
 def test_an_obstacle_to_a_move_is_reported_with_its_fix() -> None:
@@ -179,8 +179,8 @@ def pacemaker(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     for name in ("crm_mon", "attrd_updater", "crm_resource"):
         (tmp_path / name).chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
-    monkeypatch.setattr(move, "POLL_INTERVAL", 0.01)
-    monkeypatch.setattr(move.DowntimeMeter, "_is_here", lambda self: True)
+    monkeypatch.setattr(move_steps, "POLL_INTERVAL", 0.01)
+    monkeypatch.setattr(move_downtime.DowntimeMeter, "_is_here", lambda self: True)
     return tmp_path
 
 
@@ -201,7 +201,7 @@ def test_an_idle_pacemaker_is_not_waited_for(pacemaker: Path, state: str, waits:
     told = f'[ "$1" = -D ] && echo "Designated Controller is: nat-b" || echo "Controller on $2 in state {state}: ok"'
     (pacemaker / "crmadmin").write_text(f"#!/bin/sh\n{told}\n")
     (pacemaker / "crmadmin").chmod(0o755)
-    assert move._wait_until_idle()
+    assert move_steps.wait_until_idle()
     assert (pacemaker / "asked").exists() == waits
     assert not waits or (pacemaker / "asked").read_text() == "crm_resource --wait --timeout 30s\n"
 
@@ -209,8 +209,8 @@ def test_an_idle_pacemaker_is_not_waited_for(pacemaker: Path, state: str, waits:
 def test_the_other_host_is_wanted_until_it_serves_and_may(pacemaker: Path) -> None:
     """Without the request, a host that its watcher still bars would lose it again."""
     answers(pacemaker, served_by("nat-a"), served_by(""), served_by("nat-b", barred="1"), served_by("nat-b"))
-    made = move.Move(seen(), "nat-a", "nat-b")
-    move._switch_over(made, Deadline(60.0))
+    made = move_plan.Move(seen(), "nat-a", "nat-b")
+    move_steps.switch_over(made, Deadline(60.0))
     assert (made.holder, made.failed) == ("nat-b", "")
     assert (pacemaker / "asked").read_text().splitlines() == WISH
     assert [each.name for each in pacemaker.iterdir() if each.name.isdigit()] == ["3"]
@@ -224,14 +224,14 @@ def test_a_failed_start_ends_the_request_and_is_reported(pacemaker: Path) -> Non
     found = seen()
     assert found.cluster
     found.cluster.hosts["nat-b"].failed_starts = {("7", ""): "of yesterday"}
-    made = move.Move(found, "nat-a", "nat-b")
-    move._switch_over(made, Deadline(60.0))
+    made = move_plan.Move(found, "nat-a", "nat-b")
+    move_steps.switch_over(made, Deadline(60.0))
     assert (made.holder, made.failed) == ("nat-a", "no link came")
     assert (pacemaker / "asked").read_text().splitlines() == WISH
     assert move.exit_code([made], checks=False) == 1
     assert (
         "nat-b did not take over the floating ENI: no link came. nat-a is now active for the floating ENI."
-        in move._describe_result(made)
+        in move_report._describe_result(made)
     )
 
 
@@ -239,13 +239,13 @@ def test_it_is_over_when_the_new_host_is_lost(pacemaker: Path) -> None:
     """It waited for a dead host until its time was over: four minutes."""
     alone = served_by("").replace('"nat-b" online="true"', '"nat-b" online="false"')
     answers(pacemaker, served_by("nat-a"), alone, alone.replace("<resources>", f"<resources>{SERVES.format('nat-a')}"))
-    made = move.Move(seen(), "nat-a", "nat-b")
+    made = move_plan.Move(seen(), "nat-a", "nat-b")
     began = time.monotonic()
-    move._switch_over(made, Deadline(60.0))
+    move_steps.switch_over(made, Deadline(60.0))
     assert time.monotonic() - began < 30
     assert (made.holder, made.failed) == ("nat-a", "nat-b was lost")
     told = "nat-b was lost, and did not take over the floating ENI. nat-a is now active for the floating ENI."
-    assert move._describe_result(made).startswith(told)
+    assert move_report._describe_result(made).startswith(told)
 
 
 def test_the_request_lasts_until_the_new_host_alone_has_it_and_no_longer(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -255,13 +255,13 @@ def test_the_request_lasts_until_the_new_host_alone_has_it_and_no_longer(monkeyp
     for pair in (shared, barred, there):
         pair.holder, pair.is_shared = "nat-b", pair is shared
         pair.hosts["nat-b"].attributes["barred"] = str(int(pair is barred))
-    made, steps = move.Move(seen_in_zones()[0], "nat-a", "nat-b"), Mock()
+    made, steps = move_plan.Move(seen_in_zones()[0], "nat-a", "nat-b"), Mock()
     steps.parse.side_effect, steps.Request.return_value.problem = told, ""
     steps.DowntimeMeter.return_value.without_nat = 1.26
     for owner, name in (
         (cluster, "parse"),
-        (move, "Request"),
-        (move, "DowntimeMeter"),
+        (move_steps, "Request"),
+        (move_steps, "DowntimeMeter"),
         (commands, "begin"),
         (time, "sleep"),
     ):
@@ -269,34 +269,34 @@ def test_the_request_lasts_until_the_new_host_alone_has_it_and_no_longer(monkeyp
     monkeypatch.setattr(commands, "end", lambda child, deadline: (0, ""))
     moves.record({"at": time.time() + 600, "phases": {"routes": 0.5}})
     moves.record({"at": 1.0, "phases": {"routes": 9.0}})
-    move._switch_over(made, Deadline(600.0))
+    move_steps.switch_over(made, Deadline(600.0))
     done = [each[0] for each in steps.mock_calls]
     assert done[-6:] == ["begin", "parse", "Request().end", "DowntimeMeter().join", "begin", "begin"]
     assert (done.count("parse"), done.count("sleep"), made.is_lost) == (4, 3, False)
     data = made.as_data()
     assert (data["holder"], data["without_nat"], data["phases"]) == ("nat-b", 1.3, {"routes": 0.5})
     assert (data["service"], data["to"], data["failed"]) == ("nat-a", "nat-b", "")
-    assert "Downtime was 1.3 s" in move._describe_result(made)
+    assert "Downtime was 1.3 s" in move_report._describe_result(made)
 
 
 def test_a_request_that_pacemaker_does_not_take_ends_the_move(pacemaker: Path) -> None:
     (pacemaker / "attrd_updater").write_text('#!/bin/sh\necho refused; [ "$5" = --delete ]\n')
     answers(pacemaker, served_by("nat-a"))
-    made = move.Move(seen(), "nat-a", "nat-b")
-    move._switch_over(made, Deadline(0.0))
+    made = move_plan.Move(seen(), "nat-a", "nat-b")
+    move_steps.switch_over(made, Deadline(0.0))
     assert made.failed == "Pacemaker did not accept the request: refused"
-    assert move._describe_result(made).startswith(f"nat-b did not take over the floating ENI: {made.failed}.")
+    assert move_report._describe_result(made).startswith(f"nat-b did not take over the floating ENI: {made.failed}.")
 
 
 def test_pacemakers_output_at_the_end_of_a_request_is_hidden(pacemaker: Path, capfd: Any) -> None:
     """It would stand before the JSON."""
     (pacemaker / "attrd_updater").write_text("#!/bin/sh\necho done; echo a warning >&2\n")
-    move.Request(seen().service, "nat-b").end()
+    move_steps.Request(seen().service, "nat-b").end()
     assert capfd.readouterr() == ("", "")
 
 
 def test_ctrl_c_does_not_reach_the_shell_that_ends_the_request(pacemaker: Path) -> None:
-    request = move.Request(seen().service, "nat-b")
+    request = move_steps.Request(seen().service, "nat-b")
     group = os.getpgid(request._child.pid)
     request.end()
     assert group != os.getpgrp()
@@ -306,23 +306,23 @@ def test_ctrl_c_does_not_reach_the_shell_that_ends_the_request(pacemaker: Path) 
 def test_a_switchover_that_is_still_in_progress_is_not_reported_as_done(monkeypatch: pytest.MonkeyPatch) -> None:
     shared = seen_in_zones()[0].cluster
     shared.holder, shared.is_shared = "nat-b", True
-    monkeypatch.setattr(move, "_wait", lambda service, is_over, deadline: shared)
-    monkeypatch.setattr(move, "Request", Mock())
-    monkeypatch.setattr(move, "DowntimeMeter", lambda settings: Mock(without_nat=0.0))
-    made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
-    move._switch_over(made, Deadline(0.0))
+    monkeypatch.setattr(move_steps, "_wait", lambda service, is_over, deadline: shared)
+    monkeypatch.setattr(move_steps, "Request", Mock())
+    monkeypatch.setattr(move_steps, "DowntimeMeter", lambda settings: Mock(without_nat=0.0))
+    made = move_plan.Move(seen_in_zones()[0], "nat-a", "nat-b")
+    move_steps.switch_over(made, Deadline(0.0))
     assert (made.holder, move.exit_code([made], checks=False)) == ("nat-a", move.NOT_MOVED)
-    assert "still in progress" in move._describe_result(made)
+    assert "still in progress" in move_report._describe_result(made)
 
 
 def test_a_failed_switchover_is_reported_with_the_targets_reason(pacemaker: Path, monkeypatch: Any) -> None:
     (pacemaker / "attrd_updater").write_text("""#!/bin/sh\necho 'name="refusal" host="nat-b" value="Unavailable"'\n""")
     after = seen_in_zones()[0].cluster
     after.hosts["nat-b"].failed_starts = {("9", ""): "Error occurred"}
-    monkeypatch.setattr(move, "_wait", lambda service, is_over, deadline: is_over(after) and after)
-    monkeypatch.setattr(move, "DowntimeMeter", lambda settings: Mock(without_nat=0.0))
-    made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
-    move._switch_over(made, Deadline(60.0))
+    monkeypatch.setattr(move_steps, "_wait", lambda service, is_over, deadline: is_over(after) and after)
+    monkeypatch.setattr(move_steps, "DowntimeMeter", lambda settings: Mock(without_nat=0.0))
+    made = move_plan.Move(seen_in_zones()[0], "nat-a", "nat-b")
+    move_steps.switch_over(made, Deadline(60.0))
     assert (made.holder, made.failed) == ("nat-a", "Unavailable")
 
 
@@ -338,37 +338,37 @@ def test_a_failed_switchover_is_reported_with_the_targets_reason(pacemaker: Path
 def test_the_result_includes_the_targets_report(monkeypatch, holder, report, code, text):
     after = seen_in_zones()[0].cluster
     after.holder = holder
-    monkeypatch.setattr(move, "_wait", lambda service, is_over, deadline: after)
-    monkeypatch.setattr(move, "_attribute", lambda made, name, option="": report.get(name, ""))
-    monkeypatch.setattr(move, "Request", Mock())
-    monkeypatch.setattr(move, "DowntimeMeter", lambda settings: Mock(without_nat=0.0))
-    made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
-    move._switch_over(made, Deadline(60.0))
+    monkeypatch.setattr(move_steps, "_wait", lambda service, is_over, deadline: after)
+    monkeypatch.setattr(move_steps, "_attribute", lambda made, name, option="": report.get(name, ""))
+    monkeypatch.setattr(move_steps, "Request", Mock())
+    monkeypatch.setattr(move_steps, "DowntimeMeter", lambda settings: Mock(without_nat=0.0))
+    made = move_plan.Move(seen_in_zones()[0], "nat-a", "nat-b")
+    move_steps.switch_over(made, Deadline(60.0))
     assert move.exit_code([made], checks=False) == code
-    assert text in move._describe_result(made)
+    assert text in move_report._describe_result(made)
 
 
 def test_a_recent_switchover_from_the_target_is_forgotten_before_the_request(pacemaker):
     (pacemaker / "cibadmin").write_text("#!/bin/sh\n")
     (pacemaker / "cibadmin").chmod(0o755)
     answers(pacemaker, served_by("nat-b", "eip-nat-a"))
-    move._switch_over(move.Move(seen_in_zones()[0], "nat-a", "nat-b"), Deadline(60.0))
+    move_steps.switch_over(move_plan.Move(seen_in_zones()[0], "nat-a", "nat-b"), Deadline(60.0))
     before = (pacemaker / "asked").read_text().partition("wanted-nat-a")[0]
     assert "crm_resource --refresh --resource eip-nat-a --node nat-b\ncrm_resource --wait" in before
 
 
 def test_it_ends_in_time(pacemaker: Path) -> None:
     answers(pacemaker, served_by("nat-a"))
-    made = move.Move(seen(), "nat-a", "nat-b")
-    move._switch_over(made, Deadline(0.1))
+    made = move_plan.Move(seen(), "nat-a", "nat-b")
+    move_steps.switch_over(made, Deadline(0.1))
     assert (made.holder, made.failed) == ("nat-a", "")
     assert (pacemaker / "asked").read_text().splitlines() == WISH
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
 def test_whatever_ends_it_ends_the_request(pacemaker: Path, number: signal.Signals) -> None:
-    requests = "from evernat.cli import move; from evernat.pacemaker.names import FLOATING_ENI; import time; "
-    requests += "request = move.Request(FLOATING_ENI, 'nat-b'); print(flush=True); time.sleep(60)"
+    requests = "from evernat.cli import move_steps; from evernat.pacemaker.names import FLOATING_ENI; import time; "
+    requests += "request = move_steps.Request(FLOATING_ENI, 'nat-b'); print(flush=True); time.sleep(60)"
     library = Path(move.__file__).parents[2]
     paths = os.pathsep.join([str(library), str(library.parent / "plugins" / "module_utils")])
     with subprocess.Popen(
@@ -389,9 +389,9 @@ def test_the_json_output_has_the_same_facts(
 ) -> None:
     monkeypatch.setattr(move.os, "geteuid", lambda: 0)
     monkeypatch.setattr(commands, "begin", lambda argv, takes_input=False: None)
-    monkeypatch.setattr(snapshot, "take", lambda is_root: [seen()])
-    for step in ("_send_connections", "_switch_over"):
-        monkeypatch.setattr(move, step, Mock(side_effect=AssertionError("a check moves nothing")))
+    monkeypatch.setattr(collector, "take", lambda is_root: [seen()])
+    for step in ("send_connections", "switch_over"):
+        monkeypatch.setattr(move_steps, step, Mock(side_effect=AssertionError("a check moves nothing")))
     assert move.main(["--check"]) == 0
     assert capsys.readouterr().out == "The floating ENI would move from nat-a to nat-b.\n"
     assert move.main(["--check", "--json"]) == 0
@@ -408,24 +408,24 @@ def test_how_long_the_clients_were_without_nat(monkeypatch: pytest.MonkeyPatch, 
 
     A probe or two that were lost are no outage.
     """
-    clients, clock = move.DowntimeMeter(seen().settings), [1000.0]
+    clients, clock = move_downtime.DowntimeMeter(seen().settings), [1000.0]
 
     def now() -> str:
         return looks[int(clock[0]) - 1000]
 
     def look(config: Any) -> str:
         if now() == "?":
-            raise move.netconfig.HostError
+            raise move_downtime.netconfig.HostError
         return now()
 
     def pause(until: float) -> None:
         clock[0] += 1
         clients.is_over = clock[0] - 1000 == len(looks)
 
-    monkeypatch.setattr(move, "time", Mock(monotonic=lambda: clock[0]))
-    monkeypatch.setattr(move, "pause", pause)
-    monkeypatch.setattr(move.netconfig, "read_view", look)
-    monkeypatch.setattr(move.netconfig, "is_stopped", lambda view, config: view != "h")
+    monkeypatch.setattr(move_downtime, "time", Mock(monotonic=lambda: clock[0]))
+    monkeypatch.setattr(move_downtime, "pause", pause)
+    monkeypatch.setattr(move_downtime.netconfig, "read_view", look)
+    monkeypatch.setattr(move_downtime.netconfig, "is_stopped", lambda view, config: view != "h")
     monkeypatch.setattr(clients, "_probes", Mock(ask=lambda until: (now() == "o" and until > clock[0], False)))
     clients.run()
     assert clients.without_nat == seconds
@@ -437,10 +437,10 @@ def steps(monkeypatch: pytest.MonkeyPatch) -> Mock:
     """Of a move that root asks for: `send` the connections, and `carry_out`."""
     made = Mock(**{"carry_out.side_effect": lambda each, deadline: setattr(each, "holder", each.new)})
     monkeypatch.setattr(move.os, "geteuid", lambda: 0)
-    monkeypatch.setattr(move, "_wait_until_idle", lambda: True)
-    monkeypatch.setattr(snapshot, "take", lambda is_root: [seen() if is_root else Snapshot()])
-    monkeypatch.setattr(move, "_send_connections", made.send)
-    monkeypatch.setattr(move, "_switch_over", made.carry_out)
+    monkeypatch.setattr(move_steps, "wait_until_idle", lambda: True)
+    monkeypatch.setattr(collector, "take", lambda is_root: [seen() if is_root else Snapshot()])
+    monkeypatch.setattr(move_steps, "send_connections", made.send)
+    monkeypatch.setattr(move_steps, "switch_over", made.carry_out)
     return made
 
 
@@ -454,7 +454,7 @@ def test_the_connections_are_sent_before_the_move(steps: Mock, capsys: pytest.Ca
 def test_each_service_is_moved_with_time_for_a_stop_and_a_start(steps: Mock, monkeypatch: pytest.MonkeyPatch) -> None:
     away = seen_in_zones()
     away[1].cluster.holder, away[1].cluster.takers = "nat-a", {"nat-b": True}
-    monkeypatch.setattr(snapshot, "take", lambda is_root: away)
+    monkeypatch.setattr(collector, "take", lambda is_root: away)
     monkeypatch.setattr(move, "Deadline", lambda seconds: seconds)
     assert move.main(["nat-b"]) == move.DONE
     assert [each.args[1] for each in steps.carry_out.call_args_list] == [240, 240]
@@ -464,7 +464,7 @@ def test_each_service_is_moved_with_time_for_a_stop_and_a_start(steps: Mock, mon
 def test_the_exit_code_shows_whether_a_node_is_active(steps: Mock, holder: str, code: int) -> None:
     steps.carry_out.side_effect = lambda each, deadline: setattr(each, "holder", holder)
     assert move.main([]) == code
-    done, other = move.Move(seen(), "nat-b", "nat-b"), move.Move(seen(), holder, "nat-b")
+    done, other = move_plan.Move(seen(), "nat-b", "nat-b"), move_plan.Move(seen(), holder, "nat-b")
     assert move.exit_code([done, other], checks=False) == code  # of two services
 
 
@@ -479,10 +479,15 @@ def test_an_interrupted_move_is_not_done(steps: Mock, capsys: pytest.CaptureFixt
     ("owner", "name", "stand_in", "told"),
     [
         (os, "geteuid", lambda: 1000, "Only root may start a switchover"),
-        (move, "_wait_until_idle", lambda: False, "Pacemaker was still busy"),
-        (move, "find_blockers", lambda each, is_drain: ["nat-b is banned"], "Nothing was changed: nat-b is banned."),
-        (snapshot, "take", lambda is_root: [Snapshot()], "Pacemaker does not respond on this node"),
-        (snapshot, "take", lambda is_root: [Snapshot()], "Try another node."),
+        (move_steps, "wait_until_idle", lambda: False, "Pacemaker was still busy"),
+        (
+            move_plan,
+            "find_blockers",
+            lambda each, is_drain: ["nat-b is banned"],
+            "Nothing was changed: nat-b is banned.",
+        ),
+        (collector, "take", lambda is_root: [Snapshot()], "Pacemaker does not respond on this node"),
+        (collector, "take", lambda is_root: [Snapshot()], "Try another node."),
     ],
 )
 def test_a_refused_move_changes_nothing(
@@ -503,8 +508,8 @@ def test_pacemaker_forgets_a_failed_move_of_a_service(pacemaker: Path) -> None:
     """Else it restarts the service on the old host, which has served all the time."""
     failure = failed("EC2 refused", 9).replace("eni_start", "eip-nat-a_migrate_from")
     answers(pacemaker, served_by("nat-a", "eip-nat-a", failure=failure))
-    made = move.Move(seen_in_zones()[0], "nat-a", "nat-b")
-    move._switch_over(made, Deadline(60.0))
+    made = move_plan.Move(seen_in_zones()[0], "nat-a", "nat-b")
+    move_steps.switch_over(made, Deadline(60.0))
     assert (made.holder, made.failed) == ("nat-a", "EC2 refused")
     assert (pacemaker / "asked").read_text().splitlines()[-2] == "crm_resource --refresh --resource eip-nat-a"
 
@@ -524,18 +529,18 @@ def test_a_switchover_that_moves_nothing_reports_that(
     monkeypatch.setattr(move.os, "geteuid", lambda: 0)
     monkeypatch.setattr(move.signal, "signal", lambda number, handler: None)
     monkeypatch.setattr(move, "_read_when_idle", lambda: snapshots)
-    monkeypatch.setattr(move, "plan", lambda snapshots, options: [])
+    monkeypatch.setattr(move_plan, "plan", lambda snapshots, options: [])
     assert move.main(typed.split()) == move.DONE
     assert capsys.readouterr().out.endswith(f"{ending}\n")
 
 
 def test_a_third_node_performs_the_move_and_reports_no_downtime_figure(pacemaker: Path) -> None:
     answers(pacemaker, served_by("nat-b"))
-    made = move.Move(seen(), "nat-a", "nat-b")
+    made = move_plan.Move(seen(), "nat-a", "nat-b")
     made.seen.settings = None
-    move._send_connections([made])
-    move._switch_over(made, Deadline(600.0))
-    assert (move._describe_result(made), made.as_data()["without_nat"]) == (
+    move_steps.send_connections([made])
+    move_steps.switch_over(made, Deadline(600.0))
+    assert (move_report._describe_result(made), made.as_data()["without_nat"]) == (
         "The floating ENI moved from nat-a to nat-b.",
         None,
     )
@@ -543,8 +548,8 @@ def test_a_third_node_performs_the_move_and_reports_no_downtime_figure(pacemaker
 
 def test_a_pacemaker_that_has_fallen_silent_names_no_holder(pacemaker: Path) -> None:
     (pacemaker / "crm_mon").write_text("#!/bin/sh\nexit 102\n")
-    made = move.Move(seen(), "nat-a", "nat-b")
-    move._switch_over(made, Deadline(0.0))
+    made = move_plan.Move(seen(), "nat-a", "nat-b")
+    move_steps.switch_over(made, Deadline(0.0))
     assert move.exit_code([made], checks=False) == move.NO_ACTIVE_NODE
 
 
@@ -553,4 +558,4 @@ def test_only_a_drain_may_switch_over_to_an_outdated_node() -> None:
     found.outdated_nodes = ["nat-b"]
     (blocker,) = against(found)
     assert "outdated" in blocker
-    assert move.find_blockers(move.Move(found, "nat-a", "nat-b"), is_drain=True) == []
+    assert move_plan.find_blockers(move_plan.Move(found, "nat-a", "nat-b"), is_drain=True) == []

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from evernat.cli import move
+from evernat.cli import move_plan, move_steps
 from evernat.replication import conntrackd
 from tests.support.node.recorded import seen, seen_in_zones
 
@@ -28,7 +28,7 @@ def test_the_old_host_sends_and_the_new_one_fetches(typed_on: str, option: str, 
     survey = seen(typed_on)
     assert survey.settings
     survey.settings.replication, survey.settings.link = True, 2
-    move._send_connections([move.Move(survey, "nat-a", "nat-b")])
+    move_steps.send_connections([move_plan.Move(survey, "nat-a", "nat-b")])
     assert asked == [([option], survey.settings.link)]
 
 
@@ -37,7 +37,7 @@ def test_hosts_that_swap_their_clients_do_both(asked: list[Any]) -> None:
     for survey in (first, second):
         assert survey.settings
         survey.settings.replication = True
-    move._send_connections([move.Move(first, "nat-a", "nat-b"), move.Move(second, "nat-b", "nat-a")])
+    move_steps.send_connections([move_plan.Move(first, "nat-a", "nat-b"), move_plan.Move(second, "nat-b", "nat-a")])
     assert [options for options, _link in asked] == [[SEND], [FETCH]]
 
 
@@ -45,5 +45,5 @@ def test_nothing_is_sent_where_nothing_is_replicated(asked: list[Any]) -> None:
     survey = seen()
     assert survey.settings
     survey.settings.replication = False
-    move._send_connections([move.Move(survey, "nat-a", "nat-b")])
+    move_steps.send_connections([move_plan.Move(survey, "nat-a", "nat-b")])
     assert asked == []

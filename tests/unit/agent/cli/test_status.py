@@ -16,7 +16,7 @@ import pytest
 from _evernat_core import drift
 from _evernat_core.problems import KINDS
 from evernat.cli import collect, status
-from evernat.health import catalog, metrics, snapshot, troubles
+from evernat.health import catalog, collector, metrics, troubles
 from evernat.health.snapshot import Snapshot
 from evernat.pacemaker import cluster, daemons
 from evernat.replication import conntrackd
@@ -448,7 +448,7 @@ def test_the_exporter_may_read_the_file_of_metrics(tmp_path: Path) -> None:
 
 def test_no_label_breaks_the_file_of_metrics() -> None:
     found = seen()
-    found.pair = 'a"b\\c\nd'
+    found.cluster_name = 'a"b\\c\nd'
     assert 'evernat_holder{pair="a\\"b\\\\c d"} 1\n' in metrics.lines([found])
 
 
@@ -463,7 +463,7 @@ def test_an_unknown_value_has_no_metric() -> None:
 def test_only_root_runs_all_checks(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, user: int) -> None:
     asked: list[bool] = []
     monkeypatch.setattr(os, "geteuid", lambda: user)
-    monkeypatch.setattr(snapshot, "take", lambda is_root, pings_members=False: asked.append(is_root) or [seen()])
+    monkeypatch.setattr(collector, "take", lambda is_root, pings_members=False: asked.append(is_root) or [seen()])
     assert status.main(["status"]) == status.main(["metrics", str(tmp_path / "evernat.prom")]) == 0
     assert (asked, (tmp_path / "evernat.prom").exists()) == ([user == 0] * 2, True)
 
@@ -472,7 +472,7 @@ def test_the_timer_runs_as_root_and_fails_if_problems_cannot_be_reported(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     tell, found = Mock(side_effect=OSError("the disk is full")), [seen()]
-    monkeypatch.setattr(snapshot, "take", lambda is_root, pings_members=False: found if is_root else [])
+    monkeypatch.setattr(collector, "take", lambda is_root, pings_members=False: found if is_root else [])
     monkeypatch.setattr(collect.spool, "read_settings", lambda: {"pair": "nat"})
     monkeypatch.setattr(collect.notify, "queue_events", tell)
     assert (collect.main([]), tell.call_args.args) == (1, (found,))

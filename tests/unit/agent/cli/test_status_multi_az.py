@@ -11,8 +11,9 @@ import pytest
 
 from evernat.cli import status
 from evernat.events import delivery
-from evernat.health import metrics, snapshot, troubles
-from evernat.health.snapshot import Snapshot, parse_saved_cib
+from evernat.health import metrics, saved_config, troubles
+from evernat.health.saved_config import parse_saved_cib
+from evernat.health.snapshot import Snapshot
 from evernat.pacemaker import cluster, commands
 from evernat.replication import conntrackd
 from tests.support.node.recorded import CIB, ZONES_CIB, ZONES_MONITOR, seen, seen_in_zones
@@ -240,7 +241,7 @@ def test_the_stored_cib_gives_a_node_its_own_parameters() -> None:
     for service in cluster.services(stored):
         pair, name, parameters = parse_saved_cib(stored, service, ["02:00:00:00:00:01", OF_NAT_B])
         assert (pair, name) == ("nat", "nat-b")
-        settings = snapshot._settings(parameters, service)
+        settings = saved_config.parse_settings(parameters, service)
         assert settings
         assert settings.mac_address == OF_NAT_B
     pair, name, parameters = parse_saved_cib(stored, service, [])

@@ -174,7 +174,7 @@ class Kernel:
         monkeypatch.setattr(conntrack, "dump", self._dump)
         monkeypatch.setattr(top, "time", SimpleNamespace(monotonic=lambda: self.now))
         monkeypatch.setattr(top.os, "geteuid", lambda: 0)
-        monkeypatch.setattr(top.snapshot, "settings_here", list)
+        monkeypatch.setattr(top.saved_config, "settings_here", list)
         monkeypatch.setattr(top, "networks_of", lambda _served: NETWORKS)
 
     def __enter__(self) -> Kernel:
@@ -258,7 +258,7 @@ def test_it_reports_why_there_is_nothing_to_show(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], user: int, networks: Any, code: int, told: str
 ) -> None:
     monkeypatch.setattr(top.os, "geteuid", lambda: user)
-    monkeypatch.setattr(top.snapshot, "settings_here", list)
+    monkeypatch.setattr(top.saved_config, "settings_here", list)
     monkeypatch.setattr(top, "networks_of", Mock(side_effect=networks))
     assert top.main([]) == code
     assert told in "".join(capsys.readouterr())
@@ -268,7 +268,7 @@ def test_programs_get_json_at_once_from_a_host_without_clients(monkeypatch: pyte
     look = Mock(return_value=(traffic([]), 0.0, True))
     monkeypatch.setattr(top, "sample_traffic", look)
     monkeypatch.setattr(top.os, "geteuid", lambda: 0)
-    monkeypatch.setattr(top.snapshot, "settings_here", list)
+    monkeypatch.setattr(top.saved_config, "settings_here", list)
     assert top.main(["--json"]) == top.DONE
     assert (json.loads(capsys.readouterr().out)["clients"], look.call_args.args[0]) == ([], 0)
 

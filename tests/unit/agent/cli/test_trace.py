@@ -45,7 +45,7 @@ def test_one_service_that_is_blocked_is_enough(
     monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
     monkeypatch.setattr(trace, "find", find)
     services = [(SimpleNamespace(name=f"nat-{place}"), outcome) for place, outcome in enumerate(found)]
-    monkeypatch.setattr(trace.snapshot, "settings_here", lambda: services)
+    monkeypatch.setattr(trace.saved_config, "settings_here", lambda: services)
     assert trace.main(["--json"]) == code
     assert [each["passes"] for each in json.loads(capsys.readouterr().out)] == passes
 
@@ -92,7 +92,7 @@ def test_a_skipped_trace_reports_its_reason(
 ) -> None:
     monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
     monkeypatch.setattr(trace, "find", Mock(side_effect=found))
-    monkeypatch.setattr(trace.snapshot, "settings_here", lambda: [(Mock(), None)] * len(found))
+    monkeypatch.setattr(trace.saved_config, "settings_here", lambda: [(Mock(), None)] * len(found))
     trace.main([])
     said = capsys.readouterr()
     assert (said.out, said.err.rpartition(": ")[2]) == (out, err)
@@ -115,7 +115,7 @@ def test_people_read_the_obstacle_with_its_remedy_and_need_root(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(trace, "find", lambda settings, url: DROPPED)
-    monkeypatch.setattr(trace.snapshot, "settings_here", lambda: [(SimpleNamespace(name=""), None)])
+    monkeypatch.setattr(trace.saved_config, "settings_here", lambda: [(SimpleNamespace(name=""), None)])
     monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
     assert (trace.main([]), capsys.readouterr().out) == (BLOCKED, "a chain drops them\n    remove it\n")
     monkeypatch.setattr(trace, "find", lambda settings, url: None)
@@ -136,7 +136,7 @@ def test_people_read_of_each_service_also_what_the_watcher_knows(monkeypatch: py
 
     monkeypatch.setattr(trace, "find", find)
     monkeypatch.setattr(trace, "_drift_blocker", {"a": DROPPED}.get)
-    monkeypatch.setattr(trace.snapshot, "settings_here", lambda: [(SimpleNamespace(name=n), n) for n in "abcd"])
+    monkeypatch.setattr(trace.saved_config, "settings_here", lambda: [(SimpleNamespace(name=n), n) for n in "abcd"])
     monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
     assert trace.main([]) == BLOCKED
     said = capsys.readouterr()
@@ -213,7 +213,7 @@ def test_the_egress_filter_is_named_but_its_refusals_are_no_problem_for_the_watc
     monkeypatch.setattr(trace, "ec2_endpoint", lambda *_settings: "https://ec2.example:8443")
     monkeypatch.setattr(trace, "_client", lambda settings: "10.0.2.1")
     monkeypatch.setattr(trace, "_resolve", lambda name, port: ["192.0.2.1"])
-    monkeypatch.setattr(trace.snapshot, "settings_here", lambda: [(SimpleNamespace(name=""), settings)])
+    monkeypatch.setattr(trace.saved_config, "settings_here", lambda: [(SimpleNamespace(name=""), settings)])
     assert trace.main(["https://own.example:8443"]) == BLOCKED
     assert "add '192.0.2.1 tcp/8443' to router_egress" in capsys.readouterr().out
     assert (trace.main([]), trace.NAMES_UNTESTED in capsys.readouterr().out) == (PASSES, True)

@@ -14,7 +14,7 @@ import pytest
 
 from _evernat_core import upgrades
 from evernat.cli import updates
-from evernat.health import catalog, needs_restart, snapshot, troubles
+from evernat.health import catalog, collector, needs_restart, troubles
 from evernat.watcher.decision import ELSEWHERE
 from tests.support.node.recorded import seen, seen_in_zones
 
@@ -54,7 +54,7 @@ def test_the_list_for_apt_and_the_deferred_packages(
     for name in ("APT_CONFIG_FILE", "PENDING_UPGRADES_FILE"):
         monkeypatch.setattr(updates, name, str(tmp_path / name))
     monkeypatch.setattr(needs_restart, "OUTDATED_PIDS_FILE", str(tmp_path / "OUTDATED_PIDS_FILE"))
-    monkeypatch.setattr(snapshot, "take", lambda _is_root: [seen("nat-a")])
+    monkeypatch.setattr(collector, "take", lambda _is_root: [seen("nat-a")])
     monkeypatch.setattr(upgrades, "_simulate", lambda _arguments, _seconds: SIMULATED)
     assert updates.main(["hold"]) == updates.main(["tell"]) == 0
     assert '"^corosync$"; "^pacemaker"; "^conntrackd$";' in (tmp_path / "APT_CONFIG_FILE").read_text()
@@ -72,7 +72,7 @@ def test_one_service_that_is_here_holds_the_clusters_packages_back(
     own, other = seen_in_zones("nat-a")
     own.cluster.holder, own.here = holder, holder == "nat-a"
     monkeypatch.setattr(updates, "APT_CONFIG_FILE", str(tmp_path / "apt.conf"))
-    monkeypatch.setattr(snapshot, "take", lambda is_root: [own, other] if is_root else [])
+    monkeypatch.setattr(collector, "take", lambda is_root: [own, other] if is_root else [])
     assert updates.main(["hold"]) == 0
     assert ("corosync" in (tmp_path / "apt.conf").read_text()) == is_held
 

@@ -18,7 +18,7 @@ from evernat.cli import events, move, status, top, usage
 from evernat.cli.measure import command
 from evernat.events import delivery, spool
 from evernat.events.delivery import Refused
-from evernat.health import snapshot, troubles
+from evernat.health import collector, troubles
 from tests.support.node.recorded import seen
 
 FILES = Path(__file__).parents[4] / "roles" / "cluster" / "files"
@@ -100,7 +100,7 @@ def test_critical_is_red_on_a_terminal_alone(
     assert "\033[31mCRITICAL\033[0m broken: " in red
     assert "\nWARNING crowded" in red
     assert "\033" not in "\n".join(status.format_lines([found], named, 0.0))
-    monkeypatch.setattr(snapshot, "take", lambda is_root, pings_members=False: [found])
+    monkeypatch.setattr(collector, "take", lambda is_root, pings_members=False: [found])
     for terminal, environment, likes in (
         (True, {}, True), (False, {}, False), (True, {"NO_COLOR": "1"}, False), (True, {"TERM": "dumb"}, False),
     ):  # fmt: skip
@@ -111,17 +111,17 @@ def test_critical_is_red_on_a_terminal_alone(
 
 
 def test_the_other_host_can_be_found_from_here(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(snapshot, "HOSTS_FILE", str(tmp_path / "hosts.json"))
-    assert snapshot._read_machines() == {}
+    monkeypatch.setattr(collector, "HOSTS_FILE", str(tmp_path / "hosts.json"))
+    assert collector._read_machines() == {}
     for broken in ("", "{}", "[1]", '[{"address": "10.0.1.10"}]'):
         (tmp_path / "hosts.json").write_text(broken)
-        assert snapshot._read_machines() == {}
+        assert collector._read_machines() == {}
     hosts = [
         {"name": "nat-a", "address": "10.0.1.10", "instance_id": "i-1", "zone": "eu-west-1a", "second_address": ""}
     ]
     (tmp_path / "hosts.json").write_text(json.dumps(hosts))
     found = seen()
-    found.machines = snapshot._read_machines()
+    found.machines = collector._read_machines()
     lines = list(status.format_lines([found], [], 0.0))
     assert "  nat-a        active for the floating ENI (10.0.1.10, eu-west-1a, i-1)" in lines
     assert "  nat-b        ready to take over the floating ENI" in lines

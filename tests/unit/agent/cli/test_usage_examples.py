@@ -13,10 +13,10 @@ from pathlib import Path
 import pytest
 
 from _evernat_core import drift, firewalls
-from evernat.cli import egress, move, status, top, trace
+from evernat.cli import egress, move, move_steps, status, top, trace
 from evernat.egress import files
 from evernat.events import alert
-from evernat.health import snapshot
+from evernat.health import collector, saved_config
 from evernat.kernel import syn_probe
 from evernat.replication.conntrackd import Statistics
 from tests.support.node.recorded import seen_in_zones
@@ -44,8 +44,8 @@ def node(monkeypatch):
     }
     state.at = NOW
     state.connections_max = 262144
-    monkeypatch.setattr(snapshot, "take", lambda *_arguments, **_options: [state])
-    monkeypatch.setattr(snapshot, "settings_here", lambda: [(state.service, state.settings)])
+    monkeypatch.setattr(collector, "take", lambda *_arguments, **_options: [state])
+    monkeypatch.setattr(saved_config, "settings_here", lambda: [(state.service, state.settings)])
     monkeypatch.setattr(status.os, "geteuid", lambda: 0)
     monkeypatch.setattr(time, "localtime", time.gmtime)
     monkeypatch.setattr(time, "time", lambda: NOW)
@@ -72,7 +72,7 @@ def test_status_as_json(node, capsys):
 
 
 def test_move(node, monkeypatch, capsys):
-    monkeypatch.setattr(move, "_wait_until_idle", lambda: True)
+    monkeypatch.setattr(move_steps, "wait_until_idle", lambda: True)
     monkeypatch.setattr(move.signal, "signal", lambda *_arguments: None)
     transcript = ""
     for command in ("move", "move --from nat-a --check"):

@@ -13,7 +13,7 @@ from unittest.mock import Mock
 import pytest
 
 from _evernat_core.api import ApiError
-from evernat.cli import events, move, status
+from evernat.cli import events, move_plan, status
 from evernat.events import delivery, diagnosis, spool
 from evernat.health import metrics, troubles
 from tests.support.node.recorded import seen
@@ -154,4 +154,6 @@ def test_a_failed_test_reaches_status_and_metrics_and_blocks_no_switchover(node:
     assert (problem.kind, problem.host, status.exit_code(snapshot, [problem])) == ("events", "nat-b", 1)
     assert "evernat events --test" in problem.remedy
     assert 'kind="events",level="warning"} 1\n' in "".join(metrics.lines([snapshot]))
-    assert not [text for text in move.find_blockers(move.Move(snapshot, "nat-a", "nat-b")) if "events" in text]
+    assert not [
+        text for text in move_plan.find_blockers(move_plan.Move(snapshot, "nat-a", "nat-b")) if "events" in text
+    ]

@@ -9,9 +9,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from evernat.cli import cloudwatch, move, status
+from evernat.cli import cloudwatch, move_plan, status
 from evernat.egress import condition, daemon, files
-from evernat.health import metrics, snapshot, troubles
+from evernat.health import collector, metrics, troubles
 from evernat.watcher import agent
 from tests.support.node.fake_egress import STATUS
 from tests.support.node.recorded import seen, seen_in_zones
@@ -46,8 +46,8 @@ def test_status_shows_the_mode_and_the_counts(egress_filter):
 
 
 def test_the_snapshot_has_the_condition(egress_filter, monkeypatch):
-    monkeypatch.setattr(snapshot, "_ask_all", lambda deadline: dict.fromkeys(snapshot.COMMANDS, (1, "")))
-    assert snapshot.take(is_root=True)[0].egress.status == STATUS
+    monkeypatch.setattr(collector, "_ask_all", lambda deadline: dict.fromkeys(collector.COMMANDS, (1, "")))
+    assert collector.take(is_root=True)[0].egress.status == STATUS
 
 
 def test_a_stopped_daemon_is_critical_only_where_clients_depend_on_it(egress_filter):
@@ -109,8 +109,8 @@ def test_a_stalled_peer_is_reported_and_gets_no_switchover(take):
     active, standby = take("nat-a"), take("nat-b")
     active.cluster.hosts["nat-b"].attributes["stalled"] = standby.cluster.hosts["nat-a"].attributes["stalled"] = "1"
     assert problems(standby) == [("egress-down", "critical", "nat-a")]
-    assert move.find_blockers(move.Move(standby, "nat-a", "nat-b")) == []
-    (blocker,) = move.find_blockers(move.Move(active, "nat-a", "nat-b"))
+    assert move_plan.find_blockers(move_plan.Move(standby, "nat-a", "nat-b")) == []
+    (blocker,) = move_plan.find_blockers(move_plan.Move(active, "nat-a", "nat-b"))
     assert "daemon on nat-b is stopped or hung" in blocker
 
 

@@ -16,7 +16,7 @@ import pytest
 
 from _evernat_core.api import ApiError
 from evernat.aws import session
-from evernat.health import peers, replacements, snapshot, troubles
+from evernat.health import collector, peers, replacements, troubles
 from evernat.health.catalog import Trouble
 from evernat.pacemaker import commands
 from tests.support.node.fake_host import LOST, Host
@@ -55,7 +55,7 @@ def lost(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Any:
         monkeypatch.setattr(replacements, "run", journal)
         monkeypatch.setattr(session, "service_client", lambda name, region: Mock(ask=ask))
         host.outputs[" ".join(commands.CIB)] = (0, re.sub(r'"nat-b" in_ccm="\d+"', f'"nat-b" in_ccm="{in_ccm}"', CIB))
-        (found,) = [each for each in troubles.find_all(snapshot.take(True)) if each.kind == "host-lost"]
+        (found,) = [each for each in troubles.find_all(collector.take(True)) if each.kind == "host-lost"]
         return found
 
     return problem
@@ -117,8 +117,8 @@ def test_a_member_that_does_not_reply_is_reported(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, code: int, hosts: list[str]
 ) -> None:
     Host(monkeypatch, tmp_path).outputs["crmadmin -S nat-b"] = (code, "")
-    assert snapshot.take(True)[0].unresponsive == []
-    found = troubles.find_all(snapshot.take(True, pings_members=True))
+    assert collector.take(True)[0].unresponsive == []
+    found = troubles.find_all(collector.take(True, pings_members=True))
     assert [each.host for each in found if each.kind == "cut" and "partition" in each.text] == hosts
 
 
@@ -136,6 +136,6 @@ def test_a_member_that_fails_during_the_ping_is_reported_from_a_new_snapshot(
 
     monkeypatch.setattr(commands, "wait", wait)
     monkeypatch.setattr(commands, "lost_nodes", lambda timeout: next(lost_nodes))
-    found = troubles.find_all(snapshot.take(True, pings_members=True))
+    found = troubles.find_all(collector.take(True, pings_members=True))
     assert [each.kind for each in found if each.host == "nat-b"] == [kind]
     assert next(lost_nodes, None) is None

@@ -9,8 +9,8 @@ from unittest.mock import Mock
 import pytest
 
 from _evernat_core import drift
-from evernat.cli import move, status
-from evernat.health import fixes, metrics, snapshot, translator_state, troubles
+from evernat.cli import move_plan, status
+from evernat.health import collector, fixes, metrics, translator_state, troubles
 from evernat.health.translator_state import TranslatorState
 from evernat.kernel import netconfig, translator
 from evernat.kernel.data_path import MISPLACED, DataPath
@@ -49,7 +49,7 @@ def test_both_nodes_report_a_failure_and_refuse_only_a_switchover_that_would_los
     state.cluster.accepts_move_requests = True
     assert problems(state) == expected
     assert f'evernat_nat64_up{{pair="nat"}} {here not in down:d}' in samples(state)
-    blockers = move.find_blockers(move.Move(state, "nat-a", "nat-b"), is_drain=True)
+    blockers = move_plan.find_blockers(move_plan.Move(state, "nat-a", "nat-b"), is_drain=True)
     assert [each.startswith("NAT64 is down on nat-b") for each in blockers] == [True] * (down == {"nat-b"})
 
 
@@ -93,7 +93,7 @@ def test_missing_nat64_rules_do_not_count_as_broken_ipv4(monkeypatch):
     monkeypatch.setattr(DataPath, "is_unchanged", lambda self: False)
     monkeypatch.setattr(DataPath, "missing", lambda self, deadline: [f"{translator.MISSING}rules"])
     state = seen()
-    snapshot._read_interface(state, state.settings, Deadline(60.0))
+    collector._read_interface(state, state.settings, Deadline(60.0))
     state.nat64 = translator_state.read(state.nat64_faults)
     assert problems(state) == {ON_ACTIVE}
 
@@ -106,7 +106,7 @@ def test_a_displaced_jump_is_a_problem_only_if_no_monitor_corrects_it(monkeypatc
     monkeypatch.setattr(DataPath, "is_unchanged", lambda self: False)
     monkeypatch.setattr(DataPath, "missing", lambda self, deadline: [line])
     state = seen()
-    snapshot._read_interface(state, but(state.settings, repair=repairs), Deadline(60.0))
+    collector._read_interface(state, but(state.settings, repair=repairs), Deadline(60.0))
     assert (state.faults, state.nat64_faults) == ([] if repairs else [line], [])
 
 

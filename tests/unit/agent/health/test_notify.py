@@ -13,7 +13,7 @@ import pytest
 
 from evernat.cli import collect
 from evernat.events import alert, delivery, spool
-from evernat.health import catalog, notify, snapshot, troubles
+from evernat.health import catalog, collector, notify, troubles
 from evernat.health.snapshot import Snapshot
 from tests.support.node.recorded import seen, seen_in_zones
 
@@ -105,7 +105,7 @@ def test_a_check_queues_the_problem_for_the_webhook(monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr(notify, "STATE_FILE", str(tmp_path / "troubles"))
     found = seen("nat-a")
     found.faults = ["link ens6 is down"]
-    monkeypatch.setattr(snapshot, "take", lambda is_root: [found])
+    monkeypatch.setattr(collector, "take", lambda is_root: [found])
     clock = [1000.0]
     monkeypatch.setattr(notify.time, "monotonic", lambda: clock[0])
     assert collect.main([]) == 0

@@ -10,7 +10,7 @@ import pytest
 
 from _evernat_core import problems
 from _evernat_core.maintenance_window import WEEK, Window
-from evernat.cli import move, status
+from evernat.cli import move_plan, status
 from evernat.health import alarms, catalog, fixes, troubles
 from evernat.pacemaker.names import PATH_FAILED
 from evernat.patching import obstacles
@@ -54,11 +54,11 @@ def test_a_kind_of_another_release_fails_a_verification():
 def test_the_commands_on_a_node_follow_the_table(kind, monkeypatch):
     seen, row = changed("nat-b"), problems.KINDS[kind]
     monkeypatch.setattr(troubles, "find", lambda snapshot: [catalog.Trouble(kind, "nat-b", "a problem")])
-    switchover = move.Move(seen, "nat-a", "nat-b")
+    switchover = move_plan.Move(seen, "nat-a", "nat-b")
     assert troubles.is_ready(seen, "nat-b") == row.is_ready
     assert bool(obstacles.of_cluster([seen], False)) == (problems.WINDOW in row.blocks)
-    assert bool(move.find_blockers(switchover)) == bool({problems.MOVE, problems.ENI_MOVE} & {*row.blocks})
-    assert bool(move.find_blockers(switchover, True)) == bool({problems.DRAIN, problems.ENI_MOVE} & {*row.blocks})
+    assert bool(move_plan.find_blockers(switchover)) == bool({problems.MOVE, problems.ENI_MOVE} & {*row.blocks})
+    assert bool(move_plan.find_blockers(switchover, True)) == bool({problems.DRAIN, problems.ENI_MOVE} & {*row.blocks})
 
 
 def test_a_standby_that_has_failed_to_forward_is_not_ready_but_accepts_a_switchover():
@@ -70,7 +70,7 @@ def test_a_standby_that_has_failed_to_forward_is_not_ready_but_accepts_a_switcho
     standby = status.hosts_as_data([seen])[1]
     assert (standby["ready"], standby["takes_over"]) == (False, True)
     assert status.role(seen, "nat-b").startswith("NOT ready")
-    assert move.find_blockers(move.Move(seen, "nat-a", "nat-b")) == []
+    assert move_plan.find_blockers(move_plan.Move(seen, "nat-a", "nat-b")) == []
 
 
 @pytest.mark.parametrize(

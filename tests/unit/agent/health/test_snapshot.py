@@ -14,7 +14,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from evernat.health import replacements, snapshot
+from evernat.health import collector, replacements, saved_config, snapshot
 from evernat.kernel import data_path, foreign_rules
 from evernat.pacemaker import commands
 from evernat.state import api_errors, moves, throttling
@@ -42,7 +42,8 @@ def test_each_source_has_its_field(here: Host) -> None:
     moves.record({"at": 1.0, "eni": "eni-1"})
     moves.record({"at": 2.0, "eip": "eipalloc-of-another-service"})
     expected = {
-        "pair": "nat", "name": "nat-a", "elastic_ip": "198.51.100.7", "here": True, "no_cluster": "", "cut_from": [],
+        "cluster_name": "nat", "name": "nat-a", "elastic_ip": "198.51.100.7", "here": True, "no_cluster": "",
+        "cut_from": [],
         "machines": {"nat-a": {"name": "nat-a", "zone": "eu-west-1a"}}, "updates": ["corosync", "pacemaker"],
         "drift": ["of drift"], "ec2": ["of ec2"], "clock": ["of clock"], "rights": ["of rights"],
         "metadata": ["of metadata"],
@@ -53,7 +54,7 @@ def test_each_source_has_its_field(here: Host) -> None:
         "dropped": {"drop": 4}, "backlog": 3, "no_replication": "", "blocked_by": [], "unseen": [], "gone": {},
         "missing_daemons": ["pacemaker-fenced"], "outdated": ["a new kernel"], "restarts": ["corosync.service"],
     }  # fmt: skip
-    (found,) = snapshot.take(True)
+    (found,) = collector.take(True)
     assert {name: getattr(found, name) for name in expected} == expected
     assert [move["at"] for move in found.moves] == [1.0]
     assert found.cluster.takers == {"nat-b": True}
@@ -64,7 +65,7 @@ def test_each_source_has_its_field(here: Host) -> None:
 def test_a_host_is_as_old_as_its_first_process(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     stat = f"1 (systemd) {'0 ' * 19}{100 * os.sysconf('SC_CLK_TCK')} 0 0"
     here.write("stat", stat)
-    monkeypatch.setattr(snapshot.uptime, "INIT_STAT_FILE", str(here.folder / "stat"))
+    monkeypatch.setattr(collector.uptime, "INIT_STAT_FILE", str(here.folder / "stat"))
     monkeypatch.setattr(time, "clock_gettime", lambda which: 112.0)
     assert here.seen("uptime") == (12.0,)
 
@@ -120,13 +121,13 @@ def test_without_pacemaker_the_settings_come_from_the_disk(here: Host) -> None:
     for command in (commands.CRM_MON_COMMAND, commands.CIB, commands.NODE_NAME_COMMAND):
         here.outputs[" ".join(command)] = (102, "<status><error>Connection refused</error></status>")
     assert here.seen("cluster", "no_cluster", "settings") == (None, "Connection refused", None)
-    assert list(snapshot.settings_here()) == []
+    assert list(saved_config.settings_here()) == []
     here.write("CIB_FILE", CIB)
-    pair, serves, settings = here.seen("pair", "here", "settings")
+    pair, serves, settings = here.seen("cluster_name", "here", "settings")
     assert (pair, serves, settings.private_ip) == ("nat", True, "10.0.1.100")
-    assert [settings.private_ip for _service, settings in snapshot.settings_here()] == ["10.0.1.100"]
+    assert [settings.private_ip for _service, settings in saved_config.settings_here()] == ["10.0.1.100"]
     here.serves = False
-    assert list(snapshot.settings_here()) == []
+    assert list(saved_config.settings_here()) == []
 
 
 @pytest.mark.parametrize(("answer", "takers"), [((0, "<r/>"), {"nat-b": False}), ((1, TAKES), {}), ((0, "no XML"), {})])
@@ -161,9 +162,9 @@ def test_without_pacemaker_a_host_knows_its_name_by_its_mac(here: Host, monkeypa
         {" ".join(each): (102, "") for each in (commands.CRM_MON_COMMAND, commands.CIB, commands.NODE_NAME_COMMAND)}
     )
     here.write("CIB_FILE", ZONES_CIB)
-    monkeypatch.setattr(snapshot, "_own_macs", lambda: ["02:00:00:aa:f9:38"])
-    assert [each.name for each in snapshot.take(True)] == ["nat-b", "nat-b"]
-    served = [(service.name, settings.mac_address) for service, settings in snapshot.settings_here()]
+    monkeypatch.setattr(saved_config, "own_macs", lambda: ["02:00:00:aa:f9:38"])
+    assert [each.name for each in collector.take(True)] == ["nat-b", "nat-b"]
+    served = [(service.name, settings.mac_address) for service, settings in saved_config.settings_here()]
     assert served == [("nat-a", "02:00:00:aa:f9:38"), ("nat-b", "02:00:00:aa:f9:38")]
 
 
@@ -239,7 +240,7 @@ def test_each_service_knows_all_new_instances_and_since_when_a_host_is_gone(
     monkeypatch.setattr(replacements, "instances", lambda cib: {"nat-a": "i-1", "nat-b": "i-2"})
     monkeypatch.setattr(replacements, "membership_events", lambda name: [])
     monkeypatch.setattr(replacements, "lifecycle", lambda ids, region: {region: ("Standby", ids)})
-    monkeypatch.setattr(snapshot.uptime, "seconds", lambda: 100.0)
+    monkeypatch.setattr(collector.uptime, "seconds", lambda: 100.0)
     monkeypatch.setattr(time, "time", lambda: 5000.0)
     here.write("HOSTS_FILE", json.dumps([{"name": "nat-a"}, {"name": "nat-b"}]))
     here.outputs.update(ZONES)
@@ -247,18 +248,18 @@ def test_each_service_knows_all_new_instances_and_since_when_a_host_is_gone(
         0,
         ZONES_MONITOR.replace('id="2" online="true"', 'id="2" online="false"'),
     )
-    assert [(each.gone, each.without_pacemaker) for each in snapshot.take(True)] == [({}, ["nat-b"])] * 2
+    assert [(each.gone, each.without_pacemaker) for each in collector.take(True)] == [({}, ["nat-b"])] * 2
     here.outputs[" ".join(commands.CIB)] = (0, ZONES_CIB.replace('"nat-b" in_ccm="1797720095"', '"nat-b" in_ccm="0"'))
-    assert [each.in_standby for each in snapshot.take(True)] == [{"eu-west-1": {"nat-b": "i-2"}}] * 2
-    told = [(each.machines["nat-b"]["instance_id"], each.gone) for each in snapshot.take(True)]
+    assert [each.in_standby for each in collector.take(True)] == [{"eu-west-1": {"nat-b": "i-2"}}] * 2
+    told = [(each.machines["nat-b"]["instance_id"], each.gone) for each in collector.take(True)]
     assert told == [("i-2", {"nat-b": 4900.0})] * 2
     here.outputs[" ".join(commands.CRM_MON_COMMAND)] = (102, "")  # then nobody knows who is there
-    assert [each.gone for each in snapshot.take(True)] == [{}, {}]
+    assert [each.gone for each in collector.take(True)] == [{}, {}]
 
 
 def test_each_egress_ip_has_a_snapshot_and_each_conntrackd_is_reported_once(here: Host) -> None:
     here.outputs.update(ZONES)
-    snapshots = snapshot.take(True)
+    snapshots = collector.take(True)
     assert [each.service.name for each in snapshots] == ["nat-a", "nat-b"]
     assert [each.elastic_ip for each in snapshots] == [each.settings.public_ip for each in snapshots]
     assert here.files == [HEARTBEAT_FILE.format("barred-nat-a"), HEARTBEAT_FILE.format("barred-nat-b")]
@@ -269,7 +270,7 @@ def test_each_egress_ip_has_a_snapshot_and_each_conntrackd_is_reported_once(here
 
 def test_hosts_that_do_not_replicate_miss_no_conntrackd(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     settings = but(here.seen("settings")[0], replication=False)
-    monkeypatch.setattr(snapshot, "_settings", lambda parameters, service: settings)
+    monkeypatch.setattr(saved_config, "parse_settings", lambda parameters, service: settings)
     here.outputs["conntrackd -s"] = (1, "it is not installed")
     assert here.seen("no_replication") == ("",)
 
@@ -280,7 +281,7 @@ def test_an_error_of_pacemakers_is_no_name_of_a_host(here: Host) -> None:
 
 
 def test_a_host_that_hides_its_first_process_has_not_just_booted(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(snapshot.uptime, "INIT_STAT_FILE", str(here.folder / "stat"))
+    monkeypatch.setattr(collector.uptime, "INIT_STAT_FILE", str(here.folder / "stat"))
     assert here.seen("uptime") == (float("inf"),)
 
 
@@ -292,7 +293,7 @@ def test_corrupt_files_are_ignored(here: Host) -> None:
 
 
 def test_only_root_checks_the_events_including_pacemakers_alert(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(snapshot.diagnosis, "find", lambda has_alert_agent: [has_alert_agent])
-    assert [snapshot.take(is_root)[0].undelivered for is_root in (True, False)] == [[True], []]
+    monkeypatch.setattr(collector.diagnosis, "find", lambda has_alert_agent: [has_alert_agent])
+    assert [collector.take(is_root)[0].undelivered for is_root in (True, False)] == [[True], []]
     here.outputs[" ".join(commands.CIB)] = (0, CIB.replace('<alert id="evernat"', '<alert id="other"'))
-    assert snapshot.take(True)[0].undelivered == [False]
+    assert collector.take(True)[0].undelivered == [False]

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from evernat.cli import move, status
-from evernat.health import metrics, notify, snapshot, troubles
+from evernat.cli import move_plan, status
+from evernat.health import collector, metrics, notify, troubles
 from evernat.health.snapshot import Snapshot
 from evernat.state import managed, terraform
 from tests.support.node.fake_host import ZONES, Host
@@ -84,7 +84,7 @@ def test_neither_is_a_reason_against_a_switchover(is_ready: bool) -> None:
     (found,) = with_file({"checked": 0, "failed": FAILED}, [seen("nat-b")])
     assert found.cluster
     found.cluster.accepts_move_requests, found.cluster.takers["nat-b"] = True, is_ready
-    reasons = move.find_blockers(move.Move(found, "nat-a", "nat-b"))
+    reasons = move_plan.find_blockers(move_plan.Move(found, "nat-a", "nat-b"))
     assert [reason.partition(":")[0] for reason in reasons] == ([] if is_ready else ["nat-b could not take over"])
 
 
@@ -92,10 +92,10 @@ def test_neither_is_a_reason_against_a_switchover(is_ready: bool) -> None:
 def test_the_survey_reads_the_tool_the_ports_and_the_state(tool: str, monkeypatch: pytest.MonkeyPatch) -> None:
     with_file({"failed": FAILED})
     Path(managed.MANAGED_BY_FILE).write_text(tool)
-    Path(snapshot.SYNC_PORTS_FILE).write_text("3790-3792\n")
-    monkeypatch.setattr(snapshot, "_ask_all", lambda deadline: {"cib": (1, "")})
-    monkeypatch.setattr(snapshot, "_take", lambda *arguments: Snapshot())
-    (found,) = snapshot.take(False)
+    Path(collector.SYNC_PORTS_FILE).write_text("3790-3792\n")
+    monkeypatch.setattr(collector, "_ask_all", lambda deadline: {"cib": (1, "")})
+    monkeypatch.setattr(collector, "_take", lambda *arguments: Snapshot())
+    (found,) = collector.take(False)
     assert (found.tool, found.sync_ports, found.terraform.failed) == (tool, "3790-3792", tool == "terraform")
 
 
@@ -119,4 +119,4 @@ def test_the_health_checks_omit_a_zone_that_is_being_removed(
     Host(monkeypatch, tmp_path).outputs.update(ZONES)
     monkeypatch.setattr(managed, "read_tool", lambda: managed.TERRAFORM)
     Path(terraform.STATUS_FILE).write_text(json.dumps({"members": members}))
-    assert [each.service.name for each in snapshot.take(True)] == expected
+    assert [each.service.name for each in collector.take(True)] == expected

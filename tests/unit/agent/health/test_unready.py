@@ -11,8 +11,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from evernat.cli import move
-from evernat.health import snapshot, troubles
+from evernat.cli import move_plan
+from evernat.health import collector, troubles
 from evernat.pacemaker import commands
 from tests.support.node.fake_host import Host
 from tests.support.node.recorded import MONITOR, seen, seen_in_zones
@@ -31,7 +31,7 @@ def test_either_node_reports_an_unfit_standby_and_refuses_to_move(node: str) -> 
     (problem,) = troubles.find(state)
     assert (problem.kind, problem.level, problem.host) == ("unready", "warning", "nat-b")
     for is_drain in (False, True):
-        (blocker,) = move.find_blockers(move.Move(state, "nat-a", "nat-b"), is_drain)
+        (blocker,) = move_plan.find_blockers(move_plan.Move(state, "nat-a", "nat-b"), is_drain)
         assert blocker.startswith(f"nat-b could not carry client traffic: {REASON}. Fix: run ansible-playbook")
 
 
@@ -57,5 +57,5 @@ def test_a_full_run_directory_is_named(
 ) -> None:
     Host(monkeypatch, tmp_path).outputs[" ".join(commands.SIMULATE_COMMAND)] = (1, "")
     monkeypatch.setattr(os, "statvfs", lambda path: Mock(f_bavail=blocks, f_frsize=4096, f_files=99, f_favail=inodes))
-    (blocker,) = move.find_blockers(move.Move(snapshot.take(True)[0], "nat-a", "nat-b"))
+    (blocker,) = move_plan.find_blockers(move_plan.Move(collector.take(True)[0], "nat-a", "nat-b"))
     assert ("/run is full on nat-a" in blocker, "Pacemaker" in blocker) == (is_full, not is_full)

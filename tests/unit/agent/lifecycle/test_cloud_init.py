@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from _evernat_core.problems import KINDS
-from evernat.health import snapshot, troubles
+from evernat.health import collector, troubles
 from evernat.lifecycle import cloud_init
 from evernat.main import main
 from evernat.state import managed
@@ -53,7 +53,7 @@ class Instance:
 
 
 def problems(is_root: bool = True) -> list:
-    return [each for each in troubles.find_all(snapshot.take(is_root)) if each.kind == "cloud-init"]
+    return [each for each in troubles.find_all(collector.take(is_root)) if each.kind == "cloud-init"]
 
 
 def messages() -> list[str]:

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from evernat.health import snapshot
+from evernat.health import saved_config
 from evernat.lifecycle import policy_rc
 from evernat.lifecycle.policy_rc import ALLOWED, FORBIDDEN
 from evernat.state import restarts
@@ -25,7 +25,7 @@ class Machine:
         monkeypatch.setattr(restarts, "RESTARTS_FILE", str(folder / "restarts"))
         monkeypatch.setattr(policy_rc, "run", self._run)
         monkeypatch.setattr(restarts, "_name_of", lambda process: self.processes.get(process, ""))
-        monkeypatch.setattr(snapshot, "settings_here", lambda: iter([("interface", None)] if self.serves else []))
+        monkeypatch.setattr(saved_config, "settings_here", lambda: iter([("interface", None)] if self.serves else []))
 
     def _run(self, argv: list[str], seconds: float) -> Any:
         daemon = restarts.DAEMONS.get(argv[-1])

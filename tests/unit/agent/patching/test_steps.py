@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from evernat.health import snapshot
+from evernat.health import collector, saved_config
 from evernat.patching import steps
 from evernat.state import path_failure
 from evernat.util import process
@@ -21,8 +21,8 @@ def test_a_failed_proof_reports_whether_the_traffic_has_left(monkeypatch, exit_c
         return subprocess.CompletedProcess(argv, code, '{"text": "done"}', "")
 
     monkeypatch.setattr(process, "run", run)
-    monkeypatch.setattr(snapshot, "take", lambda is_root: [])
-    monkeypatch.setattr(snapshot, "settings_here", lambda: [SimpleNamespace()])
+    monkeypatch.setattr(collector, "take", lambda is_root: [])
+    monkeypatch.setattr(saved_config, "settings_here", lambda: [SimpleNamespace()])
     monkeypatch.setattr(steps, "RETRY_SECONDS", 0)
     with pytest.raises(steps.StepError, match=steps.NOT_FORWARDED) as failure:
         steps.prove("nat-b", is_home=False)
@@ -42,8 +42,8 @@ def node(monkeypatch):
 
     snapshots = [SimpleNamespace(settings=SimpleNamespace(service_id=each)) for each in ("eip-1", "eip-2")]
     monkeypatch.setattr(process, "run", run)
-    monkeypatch.setattr(snapshot, "take", lambda is_root: snapshots)
-    monkeypatch.setattr(snapshot, "settings_here", lambda: snapshots)
+    monkeypatch.setattr(collector, "take", lambda is_root: snapshots)
+    monkeypatch.setattr(saved_config, "settings_here", lambda: snapshots)
     monkeypatch.setattr(path_failure, "read", lambda service_id: node.records.get(service_id, ""))
     monkeypatch.setattr(path_failure, "record", node.records.__setitem__)
     monkeypatch.setattr(path_failure, "clear", node.records.pop)

@@ -11,7 +11,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from evernat.health import snapshot, troubles
+from evernat.health import collector, troubles
 from evernat.replication import conntrackd, follower, markers, overruns
 from tests.support.node.recorded import seen
 
@@ -69,6 +69,6 @@ def test_the_active_node_warns_for_five_minutes(
     found = seen()
     found.here = here
     outputs = {"replication": (0, STATISTICS), "queues": (0, ""), "runtime": (0, RUNTIME.format(4))}
-    snapshot._read_replication(found, outputs)
+    collector._read_replication(found, outputs)
     assert found.overruns == 4
     assert [each.kind for each in troubles.find_all([found]) if "conntrackd" in each.text] == kinds

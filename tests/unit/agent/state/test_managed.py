@@ -118,6 +118,6 @@ def test_trace_skips_an_egress_ip_without_clients(
     settings = AGENT.settings_of({f"OCF_RESKEY_{name}": value for name, value in PARAMETERS.items()})
     monkeypatch.setattr(DataPath, "answer", lambda self, verb: networks)
     monkeypatch.setattr(trace.os, "geteuid", lambda: 0)
-    monkeypatch.setattr(trace.snapshot, "settings_here", lambda: [(SimpleNamespace(name="nat-a"), settings)])
+    monkeypatch.setattr(trace.saved_config, "settings_here", lambda: [(SimpleNamespace(name="nat-a"), settings)])
     assert (trace.main([]), trace.main(["--json"])) == (trace.PASSES, trace.PASSES)
     assert capsys.readouterr() == ("The egress IP of nat-a has no clients yet.\n[]\n", "")

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from evernat.health import snapshot, troubles
+from evernat.health import collector, troubles
 from evernat.kernel import conntrack_stats, ena_counters
 from evernat.state import port_failures
 from evernat.watcher.checks import throttling
@@ -34,7 +34,7 @@ def test_port_exhaustion_is_reported_for_five_minutes(
         monkeypatch.setattr(time, "monotonic", lambda minute=minute: 60.0 * minute)
         monkeypatch.setattr(conntrack_stats, "dropped", {"insert_failed": count}.copy)
         throttling.poll_counters()
-        snapshot._read_connections(found)
+        collector._read_connections(found)
         for problem in troubles.find_all([found]):
             assert (problem.kind, problem.remedy.split(",")[0]) == ("crowded", "reuse connections")
             reported.append(minute)

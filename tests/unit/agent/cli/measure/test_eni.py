@@ -16,7 +16,7 @@ import pytest
 
 from evernat.aws import session
 from evernat.cli.measure import command, eni
-from evernat.health import snapshot, troubles
+from evernat.health import collector, troubles
 from evernat.health.catalog import Trouble
 from evernat.kernel import netconfig
 from tests.support.node.fixtures import but
@@ -44,7 +44,7 @@ class Host:
         client.may_detach = self.may_detach = Mock(side_effect=lambda *asked: self.steps.append("may detach"))
         client.may_attach = self.may_attach = Mock(side_effect=lambda *asked: self.steps.append("may attach"))
         patch.setattr(command.os, "geteuid", lambda: 0)
-        patch.setattr(snapshot, "take", lambda is_root: [found] if is_root else [])
+        patch.setattr(collector, "take", lambda is_root: [found] if is_root else [])
         patch.setattr(troubles, "find_all", lambda snapshots: self.troubles)
         patch.setattr(session, "ec2_client", self.connect)
         patch.setattr(eni, "Metadata", lambda: SimpleNamespace(own=OWN, item=lambda name, seconds: "t3.small"))
