@@ -7,7 +7,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from _evernat_core import problems
-from evernat.health import fixes, snapshot, troubles
+from evernat.health import fixes, snapshot, takeover, troubles
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -99,7 +99,7 @@ def plan(snapshots: Sequence[Snapshot], options: Options) -> list[Move]:
 def find_blockers(move: Move, is_drain: bool = False) -> list[str]:
     """Return the problems that would block or revert a switchover, each with its fix. No I/O."""
     seen, new = move.seen, move.new
-    takes_over = troubles.would_take_over(seen, new)
+    takes_over = takeover.would_take_over(seen, new)
     operations = [problems.DRAIN if is_drain else problems.MOVE]
     if not seen.service.overlaps:
         operations.append(problems.ENI_MOVE)

@@ -17,7 +17,7 @@ import time
 
 from evernat import __version__
 from evernat.egress.condition import ENFORCE
-from evernat.health import alarms, catalog, collector, patch_runs, snapshot, troubles
+from evernat.health import alarms, catalog, collector, patch_runs, snapshot, takeover, troubles
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -145,7 +145,7 @@ def hosts_as_data(snapshots: Sequence[Snapshot]) -> list[dict[str, Any]] | None:
                 "online": host.online,
                 "serves": any(seen.cluster and name == seen.cluster.holder for seen in snapshots),
                 "ready": all(troubles.is_ready(seen, name) for seen in snapshots if _may_serve(seen, name)),
-                "takes_over": all(troubles.would_take_over(seen, name) for seen in snapshots if _may_serve(seen, name)),
+                "takes_over": all(takeover.would_take_over(seen, name) for seen in snapshots if _may_serve(seen, name)),
                 **{key: snapshots[0].machines.get(name, {}).get(key) or None for key in INSTANCE_FIELDS},
                 "gone_since": snapshots[0].gone.get(name),
             }
@@ -245,9 +245,9 @@ def role(seen: Snapshot, name: str) -> str:
         return "is shutting down"
     if troubles.is_ready(seen, name):
         return "ready to take over {}"
-    if troubles.is_joining(seen, name):
+    if takeover.is_joining(seen, name):
         return "is joining"
-    return "NOT ready to take over {}" if troubles.would_take_over(seen, name) else "could NOT take over {}"
+    return "NOT ready to take over {}" if takeover.would_take_over(seen, name) else "could NOT take over {}"
 
 
 def connections(seen: Snapshot) -> Iterator[str]:

@@ -21,7 +21,7 @@ from evernat.aws import resolver
 from evernat.aws.endpoint import FALLBACK_URL, address_of, ec2_endpoint, is_vpc_address
 from evernat.cli import usage
 from evernat.egress import condition
-from evernat.health import egress, fixes, reports, saved_config, troubles
+from evernat.health import egress, fixes, remedies, reports, saved_config
 from evernat.kernel import data_path, foreign_rules, ipv6_router, netconfig, syn_probe, translator
 from evernat.kernel.syn_probe import ProbeUnavailable
 from evernat.state import cutover, findings, managed
@@ -235,7 +235,7 @@ def _drift_blocker(settings: Settings) -> Blocker | None:
     """Return a blocker that the watcher's drift check found in AWS. A probe may have passed by chance."""
     found = [stored for stored in findings.read(settings.service_id) if reports.cuts_off(stored)]
     text = "; ".join(map(reports.message, found))
-    return Blocker(text, troubles.remedy_in_aws(found, managed.read_tool())) if found else None
+    return Blocker(text, remedies.remedy_in_aws(found, managed.read_tool())) if found else None
 
 
 def _egress_blocker() -> Blocker | None:

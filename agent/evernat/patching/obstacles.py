@@ -7,7 +7,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from _evernat_core import problems
-from evernat.health import snapshot, troubles
+from evernat.health import snapshot, takeover, troubles
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
@@ -62,5 +62,5 @@ def _problems(snapshots: Sequence[Snapshot], names: Sequence[str], counts: Calla
             yield trouble.text
     for seen in snapshots:
         for name in names:
-            if seen.cluster and name in seen.cluster.hosts and not troubles.would_take_over(seen, name):
+            if seen.cluster and name in seen.cluster.hosts and not takeover.would_take_over(seen, name):
                 yield f"{name} could not take over {seen.service.whom}"

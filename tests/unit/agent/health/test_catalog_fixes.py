@@ -15,7 +15,7 @@ from _evernat_core.maintenance_window import Window
 from _evernat_core.problems import KINDS
 from evernat.cli import status
 from evernat.egress.condition import Condition
-from evernat.health import catalog, fixes, outage, snapshot, troubles
+from evernat.health import catalog, fixes, outage, remedies, snapshot, troubles
 from evernat.health.snapshot import Snapshot
 from evernat.health.translator_state import TranslatorState
 from evernat.pacemaker.cluster import Step
@@ -187,7 +187,7 @@ def all_fixes(tool: str) -> Iterator[tuple[str, str]]:
     for kind in KINDS.keys() - OF_ROLLOUT:
         found, trouble = seen(), catalog.Trouble(kind, "nat-a", "")
         found.tool, found.sync_ports = tool, "4000-4002"
-        troubles._find_remedy(trouble, found)
+        remedies.choose(trouble, found)
         yield kind, trouble.remedy
     for place, (_name, found) in enumerate(states(tool)):
         found.sync_ports = "4000-4002"

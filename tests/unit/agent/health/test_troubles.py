@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from evernat.cli import status
-from evernat.health import catalog, outage, troubles
+from evernat.health import catalog, outage, takeover, troubles
 from evernat.pacemaker.cluster import Step
 from tests.support.node.recorded import NOW, changed, seen_in_zones
 
@@ -133,7 +133,7 @@ def test_waiting_is_advised_only_for_transient_problems(facts: dict[str, Any], w
 )
 def test_a_host_that_leaves_right_after_it_came_is_not_joining(facts: dict[str, Any], role: str) -> None:
     found = changed(pair=NO_TAKER, b={"joined": NOW - 1, **facts})
-    assert (troubles.is_joining(found, "nat-b"), status.role(found, "nat-b")) == (False, role)
+    assert (takeover.is_joining(found, "nat-b"), status.role(found, "nat-b")) == (False, role)
 
 
 @pytest.mark.parametrize("facts", [{"b": {"taken_back": NOW + 90}}, {"b": {"online": False}, "gone": {"nat-b": NOW}}])

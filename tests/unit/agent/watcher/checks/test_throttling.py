@@ -11,7 +11,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from evernat.health import metrics, troubles
+from evernat.health import local_troubles, metrics, troubles
 from evernat.kernel import ena_counters
 from evernat.state import throttling as state_throttling
 from evernat.watcher.checks import throttling
@@ -89,4 +89,4 @@ def test_the_trouble_names_the_limit_and_the_next_type() -> None:
 
 def test_the_types_are_those_of_the_manual() -> None:
     table = (DOCS / "planning.md").read_text().partition("## Instance sizing")[2].partition("\n- ")[0]
-    assert tuple(re.findall(r"Gbit/s \| `([\w.]+)`", table)) == troubles.X86_INSTANCE_TYPES
+    assert tuple(re.findall(r"Gbit/s \| `([\w.]+)`", table)) == local_troubles.X86_INSTANCE_TYPES
