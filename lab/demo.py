@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import itertools
 import json
 import signal
 import sys
@@ -204,7 +205,7 @@ def download_dots(flow: Flow, fault: float) -> list[tuple[float, bool]]:
     """Ten a second: when bytes of the download came, and in a pause that none came."""
     came = [moment for moment, _ in flow.arrivals]
     dots = [(moment - fault, True) for moment in came]
-    for before, after in zip(came, came[1:]):
+    for before, after in itertools.pairwise(came):
         dots += [(before - fault + BEAT * step, False) for step in range(1, int((after - before - BEAT) / BEAT))]
     return dots
 

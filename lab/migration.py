@@ -8,6 +8,7 @@ does. A stale conntrack entry would keep that UDP flow dead, because each packet
 
 from __future__ import annotations
 
+import itertools
 import socket
 import socketserver
 import threading
@@ -96,7 +97,7 @@ def observe(fabric: Fabric, clients: Sequence[str], step: Callable[[], object]) 
 
 def downtime(attempts: Sequence[Attempt]) -> float:
     """Return the total seconds from each failed attempt to the next attempt."""
-    return round(sum(then.began - each.began for each, then in zip(attempts, attempts[1:]) if not each.address), 2)
+    return round(sum(then.began - each.began for each, then in itertools.pairwise(attempts) if not each.address), 2)
 
 
 def _wait_for_replies(timeouts: Mapping[_Flow, float]) -> list[_Flow]:

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Show the status of every instance of a Terraform cluster, without a login. Needs Python 3 and the AWS CLI.
+"""Show the status of every instance of a Terraform cluster, without a login. Needs Python 3.9 and the AWS CLI.
 
     show_status.py BUCKET [--json]
 

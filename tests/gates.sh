@@ -58,7 +58,7 @@ put_get_pip() {
 # Add other installed Python versions to PATH. Exclude pyenv's shims, which exit with 127 for a version that is not selected.
 find_pythons() {
   local own=$1 version found path=$VENV/bin
-  for version in 3.9 3.10 3.11 3.12 3.13 3.14; do
+  for version in 3.11 3.12 3.13 3.14; do
     for found in "$own"/.pyenv/versions/"$version".*/bin /opt/python/"$version"*/bin; do
       if [ -x "$found/python$version" ]; then path=$path:$found; break; fi
     done
@@ -69,11 +69,7 @@ find_pythons() {
 this_python() { "$VENV/bin/python" -c 'import sys; print("%d.%d" % sys.version_info[:2])'; }
 
 oldest_python() {
-  local version
-  for version in 3.9 3.10 3.11; do
-    if command -v "python$version" >/dev/null && "python$version" -c 'import ensurepip' 2>/dev/null; then echo "$version"; return; fi
-  done
-  this_python
+  if python3.11 -c 'import ensurepip' 2>/dev/null; then echo 3.11; else this_python; fi
 }
 
 check_licenses() { "$VENV/bin/reuse" lint --lines && echo "every file has a copyright notice and a license"; }

@@ -11,7 +11,6 @@ import struct
 import threading
 from collections.abc import Callable, Mapping
 from ipaddress import IPv4Address, IPv6Network
-from typing import Union
 
 from lab import netns
 
@@ -25,7 +24,7 @@ A, SOA, AAAA, OPT, INTERNET, TTL = 1, 6, 28, 41, 1, 60
 NO_DATA = RECORD.pack(QUESTION_NAME, SOA, INTERNET, TTL, 22) + struct.pack("!2x5I", 1, TTL, TTL, TTL, TTL)
 EDNS = struct.pack("!xHHIH", OPT, 4096, 0, 0)
 
-Names = Mapping[str, Union[str, tuple[str, ...]]]  # one IPv4 address or several
+Names = Mapping[str, str | tuple[str, ...]]  # one IPv4 address or several
 
 
 def synthesize(ipv4: str) -> str:

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import Literal, Union
+from typing import Literal
 
 from lab.vpc.rules import INTERNET_DEVICE, METADATA_ADDRESS
 
@@ -62,7 +62,7 @@ class ZoneLoss:
     zone: str
 
 
-Fault = Union[Cut, Isolation, ZoneCut, ZoneLoss]
+Fault = Cut | Isolation | ZoneCut | ZoneLoss
 
 
 @dataclass(frozen=True)

@@ -8,8 +8,8 @@ from __future__ import annotations
 import base64
 import io
 import zipfile
+from collections.abc import Callable
 from pathlib import Path
-from typing import Callable
 
 DOCUMENTATION = r"""
 name: trial_program

@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Simulate lasting EC2 faults, gray failures and operators' changes, in each profile and with default settings."""
 
+import itertools
+
 import pytest
 import yaml
 
@@ -194,7 +196,7 @@ def test_two_failed_nodes_are_tried_at_growing_intervals(run):
     world = run(Fault("path failure", "ab", 1000))
     moved_at = {state["association"]: at for at, state in reversed(world.services["a"].history) if at > 0}
     times = sorted(at for association, at in moved_at.items() if not association.endswith("/0"))
-    intervals = [later - earlier for earlier, later in zip(times, times[1:])]
+    intervals = [later - earlier for earlier, later in itertools.pairwise(times)]
     assert 4 <= len(times) <= 8
     assert intervals[-1] > 2 * intervals[0]
 

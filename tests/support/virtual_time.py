@@ -8,8 +8,9 @@ from __future__ import annotations
 import heapq
 import itertools
 import threading
+from collections.abc import Callable
 from types import SimpleNamespace
-from typing import Any, Callable, Optional
+from typing import Any
 
 
 class VirtualClock:
@@ -75,7 +76,7 @@ class SharedClock(VirtualClock):
         self._go_on()
         self._wait(mine)
 
-    def run(self, seconds: Optional[float] = None) -> None:
+    def run(self, seconds: float | None = None) -> None:
         """Run all threads until they finish, or stop them after `seconds`. Re-raise any exception of a thread."""
         if seconds is not None:
             self._queue(seconds, self._over)

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import threading
 import time
-from typing import Callable
+from collections.abc import Callable
 
 from _evernat_core.api import ApiError
 from evernat.aws.signature import Credentials

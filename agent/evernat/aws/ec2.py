@@ -9,7 +9,8 @@ only if AWS rejected it unprocessed (expired credentials or clock skew).
 from __future__ import annotations
 
 import time
-from typing import TYPE_CHECKING, Callable, Protocol
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Protocol
 from urllib.parse import quote, urlencode
 from xml.etree import ElementTree
 

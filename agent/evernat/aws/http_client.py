@@ -19,7 +19,8 @@ import ssl
 import struct
 import threading
 import time
-from typing import TYPE_CHECKING, Callable, TypeVar
+from collections.abc import Callable
+from typing import TYPE_CHECKING, TypeVar
 from urllib.parse import urlsplit
 
 from _evernat_core.api import ApiError

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import itertools
 import time
 
 from _evernat_core.drift import CUT_OFF
@@ -36,8 +37,8 @@ X86_INSTANCE_TYPES = (
 )  # from docs/planning.md, smallest first
 ARM_INSTANCE_TYPES = ("t4g.micro", "t4g.small", "c7gn.medium")
 NEXT_LARGER_TYPE = {
-    **dict(zip(X86_INSTANCE_TYPES, X86_INSTANCE_TYPES[1:])),
-    **dict(zip(ARM_INSTANCE_TYPES, ARM_INSTANCE_TYPES[1:])),
+    **dict(itertools.pairwise(X86_INSTANCE_TYPES)),
+    **dict(itertools.pairwise(ARM_INSTANCE_TYPES)),
 }
 LINK_LOCAL_FIX = "find the program on that node that sends these requests: larger types have the same limit"
 SYNC_SECONDS = 2400.0  # time without contact with Terraform's bucket that counts as a problem

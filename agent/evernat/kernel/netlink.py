@@ -241,7 +241,7 @@ class Netlink:
         self._socket.settimeout(max(seconds, 0.001))
         try:
             self._socket.recv(65536)
-        except socket.timeout:  # TimeoutError from Python 3.10 on
+        except TimeoutError:
             pass
         except OSError as error:
             if error.errno != errno.ENOBUFS:  # messages were lost, so something happened

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import re
-from typing import Optional
 
 TYPES_BY_PREFIX = {
     "acl": "a network ACL",
@@ -43,7 +42,7 @@ def problem(name: str, text: str, kind: str) -> str:
     return _wrong_id_message(name, text, kind)
 
 
-def option_problem(name: str, text: Optional[str], kind: str) -> str:
+def option_problem(name: str, text: str | None, kind: str) -> str:
     """Return an error message unless the module option `name` is exactly one ID of this kind, or an empty string."""
     if not text:
         return f"{name} is empty. Expected an ID like {kind}-{EXAMPLE_DIGITS}."

@@ -11,7 +11,7 @@ PRIVATE to the collection.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import Any, Optional
+from typing import Any
 
 from ansible.module_utils.common.dict_transformations import camel_dict_to_snake_dict
 
@@ -43,5 +43,5 @@ def _with_ids(resources: AwsObjects, key: str) -> AwsObjects:
     return [{**each, "id": each[key]} for each in converted]
 
 
-def _snake_case(resources: Optional[AwsObjects]) -> Optional[AwsObjects]:
+def _snake_case(resources: AwsObjects | None) -> AwsObjects | None:
     return None if resources is None else [camel_dict_to_snake_dict(each) for each in resources]

@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Classify AWS API errors and retry failed calls with backoff.
 
-Shared by the Ansible modules and the agent on the NAT instances: standard library only, Python 3.9 or later.
+Shared by the Ansible modules and the agent on the NAT instances: standard library only.
 
 PRIVATE to the collection.
 """
@@ -12,7 +12,8 @@ from __future__ import annotations
 
 import random
 import time
-from typing import Callable, Protocol, TypeVar
+from collections.abc import Callable
+from typing import Protocol, TypeVar
 
 Result = TypeVar("Result")
 

@@ -16,7 +16,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Optional
 
 from . import bypass as _bypass
 from . import routes as _routes
@@ -115,9 +114,7 @@ class Finding:
     cuts_off: whether it blocks client traffic. If so, the stored `reason` starts with "cut-off".
     """
 
-    def __init__(
-        self, kind: str, text: str, repair: Optional[Mapping[str, str]] = None, cuts_off: bool = False
-    ) -> None:
+    def __init__(self, kind: str, text: str, repair: Mapping[str, str] | None = None, cuts_off: bool = False) -> None:
         self.kind = kind
         self.text = text
         self.repair = repair

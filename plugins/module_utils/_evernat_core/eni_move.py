@@ -3,7 +3,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Move an Elastic Network Interface (ENI) between EC2 instances.
 
-Shared by the eni_move module and the OCF agent: standard library only, Python 3.9 or later.
+Shared by the eni_move module and the OCF agent: standard library only.
 
 `move()` reads the ENI, gets the next step from eni_plan.py and executes it, until the wanted state is reached, the plan
 refuses, or the deadline passes. Each write follows a fresh read, so an error or a lost response never causes a blind
@@ -16,8 +16,8 @@ PRIVATE to the collection.
 from __future__ import annotations
 
 import random
-from collections.abc import Mapping
-from typing import Any, Callable, NamedTuple, Optional, Protocol, Union
+from collections.abc import Callable, Mapping
+from typing import Any, NamedTuple, Protocol
 
 from .api import LOST_RESPONSE_CODES, UNAUTHORIZED_CODE, AdaptiveTimeout, ApiError, Clock, backoff
 from .eni_plan import (
@@ -68,9 +68,9 @@ class Action(NamedTuple):
     action: str
     result: str
     instance_id: str
-    attachment_id: Optional[str] = None
-    device_index: Optional[int] = None
-    force: Optional[bool] = None
+    attachment_id: str | None = None
+    device_index: int | None = None
+    force: bool | None = None
 
     @property
     def may_have_acted(self) -> bool:
@@ -91,7 +91,7 @@ class Outcome(NamedTuple):
     phases: Mapping[str, float]
 
     @property
-    def previous_instance_id(self) -> Optional[str]:
+    def previous_instance_id(self) -> str | None:
         return self.before.holder
 
     @property
@@ -114,10 +114,10 @@ class MoveError(Exception):
         self,
         reason: str,
         code: str,
-        last_seen: Optional[Interface] = None,
+        last_seen: Interface | None = None,
         actions: tuple[Action, ...] = (),
         duration: float = 0.0,
-        phases: Optional[Mapping[str, float]] = None,
+        phases: Mapping[str, float] | None = None,
     ) -> None:
         super().__init__(reason if last_seen is None else f"{reason}. Last seen: {last_seen}.")
         self.reason = reason
@@ -161,11 +161,11 @@ def move(
     clock: Clock,
     wanted: Wanted,
     deadline: float,
-    on_event: Optional[Callable[[dict[str, Any]], None]] = None,
-    may_take: Optional[Callable[[Attachment], Union[bool, str]]] = None,
+    on_event: Callable[[dict[str, Any]], None] | None = None,
+    may_take: Callable[[Attachment], bool | str] | None = None,
     call_timeout: float = 3.0,
-    rng: Optional[random.Random] = None,
-    seen: Optional[Interface] = None,
+    rng: random.Random | None = None,
+    seen: Interface | None = None,
     is_free: bool = False,
 ) -> Outcome:
     """Bring the ENI to the wanted state by `deadline` (a time on `clock`), or raise MoveError.
@@ -189,8 +189,8 @@ class _Mover:
         clock: Clock,
         wanted: Wanted,
         deadline: float,
-        on_event: Optional[Callable[[dict[str, Any]], None]],
-        may_take: Optional[Callable[[Attachment], Union[bool, str]]],
+        on_event: Callable[[dict[str, Any]], None] | None,
+        may_take: Callable[[Attachment], bool | str] | None,
         call_timeout: float,
         rng: random.Random,
     ) -> None:
@@ -204,19 +204,19 @@ class _Mover:
         self.rng = rng
         self.start = clock.now()
         self.facts = MoveHistory()
-        self.first: Optional[Interface] = None
-        self.last: Optional[Interface] = None
+        self.first: Interface | None = None
+        self.last: Interface | None = None
         self.actions: list[Action] = []
         self.errors: dict[str, int] = {}  # consecutive failures per action
         self.waiting_for = f"the first answer to {DESCRIBE}"
         self.write_at = self.start
         self.read_at = self.start  # when the last read was sent
         self.throttled = False
-        self.begun: Optional[Interface] = None  # the result of a move with wait=False if the last read fails
-        self.reusable_read: Optional[Interface] = None  # the read that preceded a throttled write
-        self.first_at: Optional[float] = None
-        self.detach_began: Optional[float] = None
-        self.attach_began: Optional[float] = None
+        self.begun: Interface | None = None  # the result of a move with wait=False if the last read fails
+        self.reusable_read: Interface | None = None  # the read that preceded a throttled write
+        self.first_at: float | None = None
+        self.detach_began: float | None = None
+        self.attach_began: float | None = None
 
     def attach_without_read(self) -> None:
         free = Interface(self.wanted.interface_id, "available")
@@ -225,7 +225,7 @@ class _Mover:
             self._event("decision", step="attach", state=f"{free} (assumed without a read)", **_step_fields(step))
             self._attach(free, step)
 
-    def run(self, seen: Optional[Interface]) -> Outcome:
+    def run(self, seen: Interface | None) -> Outcome:
         if seen is not None:
             self.first = self.last = seen
             self._record_facts(seen)
@@ -248,7 +248,7 @@ class _Mover:
             else:
                 self._attach(interface, step)
 
-    def _observe(self) -> Optional[Interface]:
+    def _observe(self) -> Interface | None:
         """Read the ENI, or reuse the last read after a throttled write. Return None after a retryable error."""
         reusable_read, self.reusable_read = self.reusable_read, None
         if reusable_read is not None and self.clock.now() < self.read_at + MAX_READ_AGE_SECONDS:
@@ -258,7 +258,7 @@ class _Mover:
             self._record_facts(interface)
         return interface
 
-    def _read(self) -> Optional[Interface]:
+    def _read(self) -> Interface | None:
         """Read the ENI once. Return None after a retryable error."""
         self.read_at = self.clock.now()
         try:
@@ -440,7 +440,7 @@ class _Mover:
         interval *= self.rng.uniform(1.0, 1.0 + POLL_JITTER)
         return max(0.0, self.read_at + interval - now)
 
-    def _pause(self, seconds: float, until: Optional[float]) -> None:
+    def _pause(self, seconds: float, until: float | None) -> None:
         now = self.clock.now()
         if until is not None:
             seconds = min(seconds, max(0.0, until - now))

@@ -16,7 +16,7 @@ PRIVATE to the collection.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import NamedTuple, Optional, Union
+from typing import NamedTuple
 
 MAX_READ_LAG_SECONDS = 5.0  # seconds that a read may lag behind a write that EC2 accepted
 ATTACH_RESERVE_SECONDS = 2.0  # seconds reserved for the attach; with less time left, the ENI is not detached
@@ -44,23 +44,23 @@ class Interface(NamedTuple):
 
     interface_id: str
     status: str
-    attachment: Optional[Attachment] = None
+    attachment: Attachment | None = None
     mac_address: str = ""
     private_ip: str = ""
     subnet_id: str = ""
     availability_zone: str = ""
-    source_dest_check: Optional[bool] = None
+    source_dest_check: bool | None = None
     requester_managed: bool = False
 
     @property
-    def held(self) -> Optional[Attachment]:
+    def held(self) -> Attachment | None:
         """The current attachment, or None if the ENI is detached."""
         if self.attachment is None or self.attachment.status == "detached":
             return None
         return self.attachment
 
     @property
-    def holder(self) -> Optional[str]:
+    def holder(self) -> str | None:
         """The ID of the instance that the ENI is attached to, or None."""
         return self.held.instance_id if self.held else None
 
@@ -81,10 +81,10 @@ class Wanted(NamedTuple):
     """
 
     interface_id: str
-    instance_id: Optional[str] = None
-    device_index: Optional[int] = None
+    instance_id: str | None = None
+    device_index: int | None = None
     used_indexes: frozenset[int] = frozenset()
-    from_instance_id: Optional[str] = None
+    from_instance_id: str | None = None
     force: str = "on_timeout"
     detach_grace: float = 5.0
     wait: bool = True
@@ -108,16 +108,16 @@ class MoveHistory(NamedTuple):
 
     now: float = 0.0
     left: float = float("inf")
-    aimed_id: Optional[str] = None
+    aimed_id: str | None = None
     detaching_since: Mapping[str, float] = {}
     forced: frozenset[str] = frozenset()
     force_lost: Mapping[str, float] = {}
     gone: frozenset[str] = frozenset()
     saw_from: bool = False
     taken_indexes: frozenset[int] = frozenset()
-    attach_accepted_at: Optional[float] = None
-    attach_lost_at: Optional[float] = None
-    seen_id: Optional[str] = None
+    attach_accepted_at: float | None = None
+    attach_lost_at: float | None = None
+    seen_id: str | None = None
     seen_reads: int = 0
 
 
@@ -138,7 +138,7 @@ class Wait(NamedTuple):
     """A pause before the next read. The pause must end by the time `until`."""
 
     why: str
-    until: Optional[float] = None
+    until: float | None = None
 
 
 class Refuse(NamedTuple):
@@ -148,7 +148,7 @@ class Refuse(NamedTuple):
     reason: str
 
 
-Step = Union[Done, Detach, Attach, Wait, Refuse]
+Step = Done | Detach | Attach | Wait | Refuse
 
 
 def plan(interface: Interface, wanted: Wanted, facts: MoveHistory) -> Step:
@@ -190,7 +190,7 @@ def _plan_free(interface: Interface, wanted: Wanted, facts: MoveHistory) -> Step
     return Attach(index)
 
 
-def _choose_index(wanted: Wanted, facts: MoveHistory) -> Optional[int]:
+def _choose_index(wanted: Wanted, facts: MoveHistory) -> int | None:
     taken = facts.taken_indexes | wanted.used_indexes
     choice = range(1, MAX_DEVICE_INDEX + 1) if wanted.device_index is None else (wanted.device_index,)
     return next((index for index in choice if index not in taken), None)

@@ -13,13 +13,14 @@ PRIVATE to the collection.
 from __future__ import annotations
 
 import ipaddress
+import itertools
 from collections.abc import Iterable, Iterator, Sequence
-from typing import NamedTuple, Optional, Union
+from typing import NamedTuple
 
 from .routes import AwsObject, field
 
 Cidr = ipaddress.IPv4Network
-AnyCidr = Union[ipaddress.IPv4Network, ipaddress.IPv6Network]
+AnyCidr = ipaddress.IPv4Network | ipaddress.IPv6Network
 # Address ranges that are not part of the internet.
 PRIVATE = [
     Cidr(cidr)
@@ -196,7 +197,7 @@ def _split_ranges(directions: Sequence[Sequence[_Entry]], cidrs: Sequence[AnyCid
     ends |= {end for entries in directions for each in entries for end in (each.start, each.end)}
     first, last = _ends(cidrs[0])
     inside = sorted(end for end in ends if first <= end <= last)
-    return zip(inside, inside[1:])
+    return itertools.pairwise(inside)
 
 
 def _open_ports(entries: Sequence[_Entry], address: int) -> int:
@@ -254,7 +255,7 @@ class Rule(NamedTuple):
 
     protocol: str
     ports: int
-    cidr: Optional[AnyCidr]
+    cidr: AnyCidr | None
 
     def lets(self, protocol: str) -> bool:
         return self.protocol == EVERY_PROTOCOL or self.protocol in PROTOCOL_NAMES[protocol]
@@ -331,7 +332,7 @@ def non_client_networks(groups: Sequence[AwsObject], clients: Sequence[str]) -> 
     return _uncovered([str(rule.cidr) for rule in allowing], own)
 
 
-def tracking_problem(groups: Sequence[AwsObject], wanted: Optional[bool] = None) -> str:
+def tracking_problem(groups: Sequence[AwsObject], wanted: bool | None = None) -> str:
     """Check the rules that exempt client flows from security group tracking. Return a message, or an empty string.
 
     wanted: whether the rules should exist. If None, infer that from the rules present, including the one for path MTU

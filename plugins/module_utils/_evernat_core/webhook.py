@@ -4,7 +4,7 @@
 """Build a webhook's request URL and Authorization header from the user's settings. No I/O.
 
 The control node validates the settings with the same code that the NAT instances send with: standard library only,
-Python 3.9 or later. PRIVATE to the collection.
+PRIVATE to the collection.
 """
 
 from __future__ import annotations

@@ -11,7 +11,8 @@ PRIVATE to the collection.
 
 from __future__ import annotations
 
-from typing import Any, Callable, Optional
+from collections.abc import Callable
+from typing import Any
 
 from .._evernat_core.api import Clock
 from .._traffic.record import Record, from_moment, parse, summarise
@@ -21,7 +22,7 @@ from .._traffic.waiting import has_recovered, is_established
 POLL_INTERVAL_SECONDS = 1.0  # seconds between reads of the record
 
 
-def run(read: Callable[[], str], since: Optional[float], timeout: float, clock: Clock) -> dict[str, Any]:
+def run(read: Callable[[], str], since: float | None, timeout: float, clock: Clock) -> dict[str, Any]:
     """Wait until the test traffic is stable, and return its statistics.
 
     `since` is the time of the fault from which traffic must recover. If it is None, wait for traffic to start.

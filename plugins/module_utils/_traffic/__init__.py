@@ -5,6 +5,6 @@
 
 excerpts.py serves that log to the NAT instances.
 
-Used by the `trial` playbook on AWS and by the lab in network namespaces. Standard library only, Python 3.9 or later.
+Used by the `trial` playbook on AWS and by the lab in network namespaces. Standard library only.
 PRIVATE to the collection.
 """

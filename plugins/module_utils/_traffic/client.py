@@ -41,7 +41,7 @@ FLOW_GAP_SECONDS = 0.25  # a flow that receives no data for this long logs a gap
 LOG_SECONDS, LOG_BULK_SECONDS = 1.0, 0.1  # time between a flow's "alive" log lines: normal flows, bulk download
 STALL_SECONDS = 0.05  # if this program itself runs late by more than this, it logs a stall
 DRAIN_SECONDS = 0.5  # wait for late replies at exit
-NETWORK_ERRORS = (OSError, asyncio.TimeoutError)  # in Python 3.9, asyncio's timeout is not an OSError
+NETWORK_ERRORS = (OSError, asyncio.TimeoutError)  # before Python 3.11, asyncio's timeout is not an OSError
 
 
 class Log:

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 
 from lab.takeover import phases_after, service_phases, service_timeline, started_with, starts_in
@@ -52,7 +53,7 @@ def test_a_failover_is_split_into_phases_without_a_gap() -> None:
         "first packet": 0.03,
     }
     assert phases[0].start == 0
-    assert all(before.end == after.start for before, after in zip(phases, phases[1:], strict=False))
+    assert all(before.end == after.start for before, after in itertools.pairwise(phases))
     assert start.forced
 
 

@@ -12,8 +12,9 @@ from __future__ import annotations
 import contextlib
 import heapq
 import itertools
+from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Any, Callable, Optional, Protocol
+from typing import Any, Protocol
 
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.eni_move import (
@@ -47,10 +48,10 @@ class Call:
     ended: float
     result: str
     arguments: dict[str, Any] = field(default_factory=dict)
-    read: Optional[Interface] = None
+    read: Interface | None = None
 
 
-def read_before(calls: list[Call], number: int) -> Optional[Interface]:
+def read_before(calls: list[Call], number: int) -> Interface | None:
     """Return the read on which a write was based, or None if that read was too old.
 
     It is the preceding call, apart from attempts of the same write that failed because EC2 was busy.
@@ -69,7 +70,7 @@ class Fate:
 
     out: float = 0.05
     back: float = 0.05
-    error: Optional[ApiError] = None
+    error: ApiError | None = None
     lost: bool = False
     dropped: bool = False
     age: float = 0.0
@@ -80,7 +81,7 @@ class Model:
 
     def __init__(
         self,
-        holder: Optional[str] = "i-a",
+        holder: str | None = "i-a",
         attach_delay: float = 2.0,
         detach_delay: float = 2.5,
         force_delay: float = 0.5,
@@ -156,10 +157,10 @@ class Model:
     def client(self, clock: HasTime, caller: str = "mover") -> ModelClient:
         return ModelClient(self, clock, caller)
 
-    def actions(self, caller: Optional[str] = None) -> list[str]:
+    def actions(self, caller: str | None = None) -> list[str]:
         return [call.action for call in self.calls if caller in (None, call.caller)]
 
-    def writes(self, caller: Optional[str] = None) -> list[Call]:
+    def writes(self, caller: str | None = None) -> list[Call]:
         return [call for call in self.calls if call.action != DESCRIBE and caller in (None, call.caller)]
 
 
@@ -195,7 +196,7 @@ class ModelClient:
         self._log(action, sent, "ok", arguments, answer if action == DESCRIBE else None)
         return answer
 
-    def _log(self, action: str, sent: float, result: str, arguments: dict[str, Any], read: Optional[Interface]) -> None:
+    def _log(self, action: str, sent: float, result: str, arguments: dict[str, Any], read: Interface | None) -> None:
         self.model.calls.append(Call(self.caller, action, sent, self.clock.now(), result, arguments, read))
 
     def _carry_out(self, action: str, timeout: float, act: Callable[[float, float], Any], sent: float) -> Any:

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import copy
-from typing import Any, Optional
+from typing import Any
 
 from botocore.exceptions import ClientError
 
@@ -32,7 +32,7 @@ def attachment(instance_id: str, index: int, number: str = "1", **more: Any) -> 
     }
 
 
-def interface(eni_id: str, held: Optional[dict[str, Any]] = None, **more: Any) -> dict[str, Any]:
+def interface(eni_id: str, held: dict[str, Any] | None = None, **more: Any) -> dict[str, Any]:
     raw = {
         "NetworkInterfaceId": eni_id,
         "Status": "in-use" if held else "available",

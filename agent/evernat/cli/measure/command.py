@@ -17,7 +17,8 @@ import signal
 import statistics
 import sys
 import time
-from typing import TYPE_CHECKING, Any, Callable, Union
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
 
 from _evernat_core import parsers, problems
 from _evernat_core.api import ApiError
@@ -35,7 +36,7 @@ if TYPE_CHECKING:
     from evernat.cli.measure import eip, eni
     from evernat.health.snapshot import Snapshot
 
-    Measurement = Union[eip.Measurement, eni.Measurement]  # one implementation per topology
+    Measurement = eip.Measurement | eni.Measurement  # one implementation per topology
 
 
 USAGE = """usage: evernat measure [--service NAME] [--runs N] [--interrupt] [--out FILE]

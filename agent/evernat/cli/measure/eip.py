@@ -5,8 +5,9 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Callable
+from typing import TYPE_CHECKING
 
 from _evernat_core.api import ApiError
 from evernat.aws import resolver, session

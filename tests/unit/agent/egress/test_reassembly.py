@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import itertools
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -21,7 +23,7 @@ offsets = st.integers(0, 150)
 def test_the_name_is_found_in_any_order_and_across_a_sequence_wrap(name, padding, record, is_tls, origin, data):
     whole = hello(name.encode(), padding=padding, record=record) if is_tls else request(name.encode(), padding)
     cuts = sorted({0, len(whole), *data.draw(st.lists(st.integers(1, len(whole)), max_size=8))})
-    pieces = data.draw(st.permutations(list(zip(cuts, cuts[1:]))))
+    pieces = data.draw(st.permutations(list(itertools.pairwise(cuts))))
     stream = Stream((origin + pieces[0][0]) % 2**32)
     results = (stream.add((origin + start) % 2**32, whole[start:end]) for start, end in pieces)
     assert next(each for each in results if each is not None) == name.lower()

@@ -10,8 +10,9 @@ import itertools
 import os
 import signal
 import time
+from collections.abc import Callable
 from pathlib import Path
-from typing import Any, Callable, Optional
+from typing import Any
 from unittest.mock import Mock
 
 import pytest
@@ -92,7 +93,7 @@ def test_echo_packets() -> None:
     assert not icmp.is_reply(b"", b"8 bytes!")
 
 
-Seen = tuple[Optional[bool], bool, bool]  # the ENI is here, it answers, the other host answers
+Seen = tuple[bool | None, bool, bool]  # the ENI is here, it answers, the other host answers
 
 
 class Scripted:

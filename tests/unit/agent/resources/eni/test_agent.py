@@ -6,7 +6,8 @@ from __future__ import annotations
 
 import subprocess
 import time
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 from unittest.mock import ANY, Mock
 from xml.etree import ElementTree
 

@@ -5,8 +5,10 @@
 
 from __future__ import annotations
 
+import itertools
 import random
-from typing import Any, Callable, Optional
+from collections.abc import Callable
+from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError, MonotonicClock
@@ -56,9 +58,9 @@ THROTTLED, BROKEN = error("RequestLimitExceeded"), error("InternalError")
 
 def run(
     model: Model,
-    instance_id: Optional[str] = B,
+    instance_id: str | None = B,
     seconds: float = 120,
-    clock: Optional[VirtualClock] = None,
+    clock: VirtualClock | None = None,
     **options: Any,
 ) -> Outcome:
     clock = clock or VirtualClock()
@@ -339,7 +341,7 @@ def race(model: Model, clock: VirtualClock, at: str, times: int = 1) -> Callable
 
 
 @pytest.mark.parametrize(("at", "instance_id"), [(DETACH, B), (ATTACH, B), (DETACH, None)])
-def test_a_lost_race_names_the_winner_and_leaves_it_alone(at: str, instance_id: Optional[str]) -> None:
+def test_a_lost_race_names_the_winner_and_leaves_it_alone(at: str, instance_id: str | None) -> None:
     clock, model = VirtualClock(), Model()
     model.fate = race(model, clock, at)
     with pytest.raises(MoveError, match=r"lost the race for eni-1: it is attach(ing|ed) to i-c") as caught:
@@ -352,7 +354,7 @@ def test_a_lost_race_names_the_winner_and_leaves_it_alone(at: str, instance_id: 
 
 
 @pytest.mark.parametrize("holder", [A, None])
-def test_a_holder_newer_than_the_callers_own_read_is_left_alone(holder: Optional[str]) -> None:
+def test_a_holder_newer_than_the_callers_own_read_is_left_alone(holder: str | None) -> None:
     clock, model = VirtualClock(), Model(holder=holder)
     seen = model.interface
     model.set(clock.now(), status="available", attachment=None)
@@ -406,7 +408,7 @@ def test_the_guard_is_asked_again_before_force() -> None:
 
 
 @pytest.mark.parametrize(("holder", "from_instance_id"), [(C, A), (None, A)])
-def test_from_another_holder_writes_nothing(holder: Optional[str], from_instance_id: str) -> None:
+def test_from_another_holder_writes_nothing(holder: str | None, from_instance_id: str) -> None:
     model = Model(holder=holder)
     with pytest.raises(MoveError) as caught:
         run(model, from_instance_id=from_instance_id)
@@ -436,7 +438,7 @@ def test_detach_from_one_that_lost_it_is_success() -> None:
 
 
 @pytest.mark.parametrize("instance_id", [B, None])
-def test_without_wait_the_last_step_is_only_begun(instance_id: Optional[str]) -> None:
+def test_without_wait_the_last_step_is_only_begun(instance_id: str | None) -> None:
     model = Model(attach_delay=60, detach_delay=3 if instance_id else 60)
     outcome = run(model, instance_id, wait=False, seconds=20)
     assert outcome.interface.held is not None
@@ -498,7 +500,7 @@ def reads_while_it_is_stuck(seconds: float, **fates: list[Fate]) -> list[tuple[f
         run(model, seconds=seconds, force="never")
     detached = next(call.ended for call in model.calls if call.action == DETACH)
     reads = [call.sent - detached for call in model.calls if call.action == DESCRIBE and call.sent >= detached]
-    return [(before, after - before) for before, after in zip(reads, reads[1:])][:-1]
+    return [(before, after - before) for before, after in itertools.pairwise(reads)][:-1]
 
 
 def test_reads_are_as_dense_as_the_wait_is_short() -> None:

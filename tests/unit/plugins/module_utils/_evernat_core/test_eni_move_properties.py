@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import random
 from dataclasses import dataclass
-from typing import Optional, Union
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
@@ -82,8 +81,8 @@ class Plan:
     """One mover: its name is the caller in the model's log."""
 
     name: str
-    instance_id: Optional[str]
-    from_instance_id: Optional[str]
+    instance_id: str | None
+    from_instance_id: str | None
     force: str
     grace: float
     seconds: float
@@ -128,7 +127,7 @@ MODELS = st.fixed_dictionaries(
         "taken_indexes": st.sampled_from([(0,), (0, 1)]),
     }
 )
-Ending = Union[Outcome, MoveError]
+Ending = Outcome | MoveError
 
 
 def live(model: Model, *movers: Plan) -> dict[str, Ending]:
@@ -166,7 +165,7 @@ def check_calls(own: Plan, calls: list[Call]) -> None:
     """Each write does only what the read before it allows, or the one before a write that EC2 was too busy for."""
     forced: dict[str, Call] = {}
     detaching_since: dict[str, float] = {}
-    first_target: Optional[str] = None
+    first_target: str | None = None
     for number, call in enumerate(calls):
         if call.read is not None and call.read.held and call.read.held.status == "detaching":
             detaching_since.setdefault(call.read.held.attachment_id, call.ended)
@@ -193,7 +192,7 @@ def check_calls(own: Plan, calls: list[Call]) -> None:
             detaching_since.setdefault(target, call.ended)
 
 
-def check_force(own: Plan, call: Call, since: Optional[float], before: Optional[Call]) -> None:
+def check_force(own: Plan, call: Call, since: float | None, before: Call | None) -> None:
     assert own.force != "never"
     if own.force == "on_timeout":
         assert since is not None, "Force without a polite detach"

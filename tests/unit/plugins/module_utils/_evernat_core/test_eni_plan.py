@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Optional
+from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
@@ -40,7 +40,7 @@ def held(by: str, status: str = "attached", attachment_id: str = "eni-attach-1",
 FREE = Interface("eni-1", "available")
 
 
-def to(instance_id: Optional[str], **options: Any) -> Wanted:
+def to(instance_id: str | None, **options: Any) -> Wanted:
     return Wanted("eni-1", instance_id, **options)
 
 
@@ -115,7 +115,7 @@ def test_step(interface: Interface, wanted: Wanted, facts: dict[str, Any], step:
     assert plan(interface, wanted, MoveHistory(**facts)) == step
 
 
-WAITS: list[tuple[str, Interface, Wanted, dict[str, Any], Optional[float]]] = [
+WAITS: list[tuple[str, Interface, Wanted, dict[str, Any], float | None]] = [
     ("arriving", held(B, "attaching"), to(B), {}, None),
     ("leaving the wanted one", held(B, "detaching"), to(B), {"now": 1.0}, 6.0),
     ("within the grace", held(A, "detaching"), to(B), detaching_since(1, now=3), 6.0),
@@ -141,7 +141,7 @@ WAITS: list[tuple[str, Interface, Wanted, dict[str, Any], Optional[float]]] = [
 @pytest.mark.parametrize(
     ("interface", "wanted", "facts", "until"), [case[1:] for case in WAITS], ids=[c[0] for c in WAITS]
 )
-def test_wait(interface: Interface, wanted: Wanted, facts: dict[str, Any], until: Optional[float]) -> None:
+def test_wait(interface: Interface, wanted: Wanted, facts: dict[str, Any], until: float | None) -> None:
     step = plan(interface, wanted, MoveHistory(**facts))
     assert isinstance(step, Wait)
     assert step.until == until
@@ -187,7 +187,7 @@ def test_refusal(interface: Interface, wanted: Wanted, facts: dict[str, Any], co
         (FREE, to(B), [(ATTACH, B, None)], B),
     ],
 )
-def test_prediction(interface: Interface, wanted: Wanted, actions: list[Any], holder: Optional[str]) -> None:
+def test_prediction(interface: Interface, wanted: Wanted, actions: list[Any], holder: str | None) -> None:
     after, predicted = predict(interface, wanted)
     assert [(action.action, action.instance_id, action.force) for action in predicted] == actions
     assert after.holder == holder
@@ -223,7 +223,7 @@ def test_prediction_refuses_as_the_move_would(interface: Interface, text: str) -
         ("InvalidNetworkInterfaceID.NotFound", "", None),
     ],
 )
-def test_error_class(code: str, message: str, kind: Optional[str]) -> None:
+def test_error_class(code: str, message: str, kind: str | None) -> None:
     error = ApiError(code, message)
     assert [name for name in ("lost", "busy", "stale", "index_taken") if getattr(error, name)] == (
         [kind] if kind else []

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import random
-from typing import Any, Optional
+from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2, Failure
@@ -52,7 +52,7 @@ class Module:
         self.warnings.append(warning)
 
 
-def task(boto: FakeBoto, check_mode: bool = False, module: Optional[Module] = None, **params: Any) -> dict[str, Any]:
+def task(boto: FakeBoto, check_mode: bool = False, module: Module | None = None, **params: Any) -> dict[str, Any]:
     clock = VirtualClock()
     module = module or Module(check_mode, **params)
     ec2 = Ec2(lambda cap: boto, clock, clock.now() + 120, random.Random(1))

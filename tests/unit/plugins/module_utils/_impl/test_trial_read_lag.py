@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from typing import Any, Callable
+from collections.abc import Callable
+from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_read_lag import MAX_CHANGES, measure

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from typing import Any, Optional
+from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_traffic import run
@@ -56,7 +56,7 @@ class Client:
             yield {**flow, "t": now, "event": "alive", "last": now}
 
 
-def told(since: Optional[float], timeout: float = 60.0, **client: Any) -> tuple[dict[str, Any], float]:
+def told(since: float | None, timeout: float = 60.0, **client: Any) -> tuple[dict[str, Any], float]:
     """The module's result, and how long it took."""
     clock = Clock()
     return run(Client(clock, **client).read, since, timeout, clock), clock.now()

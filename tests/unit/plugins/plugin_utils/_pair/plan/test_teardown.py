@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from typing import Any, Optional
+from typing import Any
 from unittest.mock import Mock
 
 import pytest
@@ -59,7 +59,7 @@ def test_an_address_that_ec2_still_shows_on_a_host_is_released() -> None:
     ids=["nat gateway", "internet gateway", "transit gateway", "instance", "pair"],
 )
 def test_a_route_that_a_host_took_goes_back_where_it_led(
-    elsewhere: dict[str, str], back: Optional[dict[str, str]]
+    elsewhere: dict[str, str], back: dict[str, str] | None
 ) -> None:
     now = found(NetworkInterfaces=[ENI], all_tables=table(NetworkInterfaceId="eni-1"))
     first, *_others = remove_rest(now, found(NetworkInterfaces=[ENI], all_tables=table(**elsewhere)))
