@@ -13,7 +13,7 @@ from xml.etree import ElementTree
 
 import pytest
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import route_record
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import route_record
 
 from lab import ROOT
 from lab.operator import amazon_tarball

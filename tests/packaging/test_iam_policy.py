@@ -8,7 +8,7 @@ import json
 from collections.abc import Callable, Sequence
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources import iam_policy
 
 from lab.aws.policy import is_allowed
 

@@ -12,7 +12,7 @@ from fnmatch import fnmatchcase
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources import iam_policy
 
 from lab import ROOT
 from lab.aws.policy import is_allowed

@@ -6,7 +6,7 @@ import re
 from typing import Any, get_args, get_origin, get_type_hints, is_typeddict
 
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.settings import Settings
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.settings import Settings
 
 from lab import ROOT
 

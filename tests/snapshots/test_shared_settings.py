@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action import nat_host_preflight
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import existing
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.checks import existing
 from ansible_collections.evernat.aws.plugins.plugin_utils._shared_settings import VARIABLES
 
 from tests.support.plugins.fake_host import action, said

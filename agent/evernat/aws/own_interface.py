@@ -91,7 +91,7 @@ def _subnet_problems(reader: vpc.Reader, own: AwsObject, peer_subnet: str, clien
     acls = reader.read("DescribeNetworkAcls", {"vpc-id": [own["VpcId"]]})
     tables = _tables_of(reader, own["VpcId"], [each for each in (subnet, peer_subnet) if each])
     if firewalls.acl_of(subnet, acls) != firewalls.acl_of(peer_subnet, acls):
-        yield from (Finding(drift.NETWORK_ACL, gap.text) for gap in firewalls.acl_of_pair(subnet, acls, clients))
+        yield from (Finding(drift.NETWORK_ACL, gap.text) for gap in firewalls.acl_of_cluster(subnet, acls, clients))
     seen = drift.Observed(False, "", "", False, "", (), {}, own["VpcId"], subnet, tables)
     yield from vpc.public_access_findings(reader, seen)
     if routes.table_of(subnet, tables) != routes.table_of(peer_subnet, tables):

@@ -87,7 +87,7 @@ def acl_of(subnet_id: str, acls: Iterable[AwsObject]) -> AwsObject:
     return {}
 
 
-def acl_of_pair(
+def acl_of_cluster(
     subnet_id: str, acls: Iterable[AwsObject], clients: Sequence[str], protocols: Sequence[str] = (TCP, UDP)
 ) -> list[BlockedTraffic]:
     """Return the traffic that the network ACL of the cluster's subnet blocks. `clients` holds CIDRs."""

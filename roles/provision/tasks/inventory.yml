@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Add the NAT instances to the in-memory inventory. An earlier task (create.yml, hosts.yml or verify_resources.yml) lists them in __provision_result.hosts.
-# Each instance gets its role variables from plugins/plugin_utils/_pair/model/host_vars.py; values passed with -e override them.
+# Each instance gets its role variables from plugins/plugin_utils/_provision/model/host_vars.py; values passed with -e override them.
 # item.connection has its groups, and the connection variables that the inventory lacks (plugins/plugin_utils/_ssh/).
 # The hosts of this play are not machines: each represents a whole cluster, and item.pair names the one that an instance belongs to.
 # The task loops over the instances of all clusters, because Ansible runs add_host only once per play.

@@ -14,7 +14,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from plugin_utils._node_ids import NODE_IDS
-from plugin_utils._pair.model import host_vars
+from plugin_utils._provision.model import host_vars
 from rollout.model import Json, Layout
 
 

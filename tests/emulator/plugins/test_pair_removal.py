@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Api, Ec2, Failure, Iam
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import teardown
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.plan import teardown
 
 from lab.aws import Fault
 from tests.support.emulator.conformance import Account, account

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import route_record
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import route_record
 from botocore.exceptions import ClientError
 
 from tests.support.terraform.deployment import Deployment, Expression, Network, deployment, hcl

@@ -8,7 +8,7 @@ import re
 from pathlib import Path
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import host_vars
 
 from lab import ROOT
 from tests.support.docs import roles

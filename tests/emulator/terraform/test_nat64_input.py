@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import security_groups
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources import security_groups
 
 from lab import ROOT
 from tests.support.terraform.deployment import Deployment, Network, deployment

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy, security_groups
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources import iam_policy, security_groups
 
 from tests.support.terraform.deployment import SECONDARY_CIDR, VPC_CIDR, Deployment, deployment
 

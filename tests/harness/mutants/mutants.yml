@@ -295,13 +295,13 @@
   test: tests/snapshots/test_playbooks.py::test_playbook_tasks[teardown]
 
 - mutant: teardown releases a user-supplied Elastic IP
-  file: plugins/plugin_utils/_pair/resources/elastic_ips.py
+  file: plugins/plugin_utils/_provision/resources/elastic_ips.py
   old: _is_listed(found, address) or address.get("NetworkInterfaceId") not in own
   new: _is_listed(found, address) and address.get("NetworkInterfaceId") not in own
   test: tests/snapshots/test_calls.py::test_aws_calls[shared-interface]
 
 - mutant: teardown leaves a policy attached to the role, which IAM then refuses to delete
-  file: plugins/plugin_utils/_pair/resources/iam_role.py
+  file: plugins/plugin_utils/_provision/resources/iam_role.py
   old: for arn in found.role["AttachedPolicies"]
   new: for arn in ()
   test: tests/snapshots/test_calls.py::test_aws_calls[own-network]

@@ -8,7 +8,7 @@ import json
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import host_vars
 
 from lab import ROOT
 from tests.support.netns.data_path import ENI_ADDRESS, ENI_MAC, write

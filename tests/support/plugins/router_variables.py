@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars, role_input
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import host_vars, role_input
 
 from tests.support.plugins.sample_pair import in_a_ring, look
 

@@ -7,8 +7,8 @@ from __future__ import annotations
 import copy
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, ControlNode
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.factory import build_cluster
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources.account import Account, ControlNode
 
 from tests.support.plugins.sample_pair import (
     PLACE,
@@ -19,4 +19,4 @@ NOBODY = ControlNode()
 
 
 def account(controller: ControlNode = NOBODY, place: dict[str, Any] | None = None, **wanted: Any) -> Account:
-    return Account(build_pair({**WANTED, **wanted}, {**copy.deepcopy(PLACE), **(place or {})}), controller)
+    return Account(build_cluster({**WANTED, **wanted}, {**copy.deepcopy(PLACE), **(place or {})}), controller)

@@ -8,8 +8,8 @@ import copy
 from collections.abc import Callable
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.pair import Pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.cluster import Cluster
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.factory import build_cluster
 
 ACCOUNT, OTHER = "123456789012", "210987654321"
 WANTED: dict[str, Any] = {
@@ -188,10 +188,10 @@ PLACE: dict[str, Any] = {
 Change = Callable[[dict[str, Any], dict[str, Any]], Any]
 
 
-def look(change: Change = lambda wanted, found: None, **more: Any) -> Pair:
+def look(change: Change = lambda wanted, found: None, **more: Any) -> Cluster:
     wanted, found = copy.deepcopy(WANTED), copy.deepcopy(FOUND)
     change(wanted, found)
-    return build_pair(wanted, found, **more)
+    return build_cluster(wanted, found, **more)
 
 
 def in_two_zones(wanted: dict[str, Any], found: dict[str, Any]) -> None:

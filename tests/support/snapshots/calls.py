@@ -30,7 +30,7 @@ from ansible.template import Templar
 from ansible_collections.evernat.aws.plugins.module_utils._aws import client, executor
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError, MonotonicClock
 from ansible_collections.evernat.aws.plugins.plugin_utils import _regions
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan import replacement
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.plan import replacement
 from botocore.config import Config
 
 from lab.aws import Aws, access

@@ -28,7 +28,7 @@ from ansible.template import Templar, trust_as_template
 
 init_plugin_loader()  # must precede any import of the collection
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import existing  # noqa: E402
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.checks import existing  # noqa: E402
 
 from tests.support.plugins.role_variables import LOADER, inside, loaded, module  # noqa: E402
 from tests.support.snapshots.inventories import PAIR, ROOT  # noqa: E402

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._misplaced import Scope
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_access
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import host_access
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh import inventory
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.access import Inspection, SshAccess
 

@@ -15,9 +15,9 @@ from typing import Any
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import walk
 from ansible_collections.evernat.aws.plugins.plugin_utils import _aws_action
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import role_input
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.identity import Identity
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import role_input
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.factory import build_cluster
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.identity import Identity
 
 from tests.support.plugins.sample_pair import PLACE
 from tests.support.snapshots.answers import MADE, Answers
@@ -227,11 +227,13 @@ class Scene:
             return walk(plan, lambda steps: [answers.to(step) for step in steps], say)
 
         def look(wanted: Mapping[str, Any], looks: int, executed: Any = None) -> Any:
-            handler._cluster = cluster
+            handler._target = cluster
             self.is_made = self.is_made or not self.is_new or executed is not None
             if self.migrates:
-                return build_pair(wanted, before_cutover())
-            return build_pair(wanted, in_aws(has_routes=not self.is_new) if self.is_made else _with_agents_ids(PLACE))
+                return build_cluster(wanted, before_cutover())
+            return build_cluster(
+                wanted, in_aws(has_routes=not self.is_new) if self.is_made else _with_agents_ids(PLACE)
+            )
 
         def remove(options: Mapping[str, Any], apis: Any, is_check: bool, _report: Any) -> dict[str, Any]:
             place = {key: value for key, value in options.get("place", {}).items() if value}

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 
 import pytest
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import cidrs as site_cidrs
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import cidrs as site_cidrs
 from rollout import clients, cutover, decisions, launch, layout, migrations, node, readiness
 from rollout.commands import failure_reason
 from rollout.decisions import ClusterView, Step

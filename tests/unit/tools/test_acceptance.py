@@ -13,7 +13,7 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import bypass
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.teardown import TRIAL_TAG
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.plan.teardown import TRIAL_TAG
 from botocore.exceptions import ClientError
 
 from lab import ROOT

@@ -47,7 +47,7 @@ def firewall_findings(
     """Return warnings if the ENI's network ACL or security groups block these IPv6 clients."""
 
     def gaps(cidrs: Sequence[str]) -> list[tuple[str, str]]:
-        found = [(NETWORK_ACL, gap.text) for gap in firewalls.acl_of_pair(subnet_id, acls, cidrs)]
+        found = [(NETWORK_ACL, gap.text) for gap in firewalls.acl_of_cluster(subnet_id, acls, cidrs)]
         return found + [(SECURITY_GROUPS, gap.text) for gap in firewalls.groups_of_interface(groups, cidrs) if groups]
 
     of_internet = gaps(())  # the IPv4 check reports those

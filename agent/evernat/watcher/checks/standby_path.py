@@ -125,7 +125,7 @@ def _in_vpc(settings: Settings, reader: vpc.Reader, own: AwsObject, is_traced: b
         return "no client route leads to the cluster"
     groups = reader.read("DescribeSecurityGroups", {"group-id": [each["GroupId"] for each in own.get("Groups") or ()]})
     # The peer has tested only TCP, so a gap for UDP does not explain its failure.
-    gaps = firewalls.acl_of_pair(own["SubnetId"], reader.read("DescribeNetworkAcls", in_vpc), (), (firewalls.TCP,))
+    gaps = firewalls.acl_of_cluster(own["SubnetId"], reader.read("DescribeNetworkAcls", in_vpc), (), (firewalls.TCP,))
     gaps += firewalls.groups_of_interface(groups, ()) if groups else []
     if reason := "; ".join(gap.text for gap in gaps if gap.cuts_off):
         return reason

@@ -75,7 +75,7 @@ class VpcPath:
         own_groups = [group for group in groups if group["GroupId"] in seen.groups]
         found = [
             *_group_findings(own_groups, clients),
-            *_gap_findings(drift.NETWORK_ACL, firewalls.acl_of_pair(seen.subnet_id, acls, clients)),
+            *_gap_findings(drift.NETWORK_ACL, firewalls.acl_of_cluster(seen.subnet_id, acls, clients)),
             *drift.egress_route_findings(seen.subnet_id, seen.tables, is_of_site=False),
             *return_route_findings(seen, clients),
             *_route_findings(reader, expected, seen),

@@ -7,7 +7,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources import iam_policy
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources import iam_policy
 
 from lab import ROOT
 from tests.support.docs import markdown

@@ -9,7 +9,7 @@ import re
 from typing import Any
 
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import host_vars
 from ansible_collections.evernat.aws.plugins.plugin_utils._setting_ranges import RANGES
 
 from tests.support.docs import markdown, roles, terraform_module

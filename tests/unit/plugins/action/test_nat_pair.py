@@ -92,7 +92,7 @@ def test_the_controllers_address_is_asked_only_if_it_is_needed(
 ) -> None:
     monkeypatch.setattr(nat_pair, "controller_public_ip", lambda url: "192.0.2.50")
     monkeypatch.setattr(nat_pair, "SshAccess", Mock())
-    monkeypatch.setattr(nat_pair, "build_pair", Mock())
+    monkeypatch.setattr(nat_pair, "build_cluster", Mock())
     monkeypatch.setattr(nat_pair, "Account", lambda pair, controller: controller)
     action = module(ActionModule)
     action._task = None
@@ -119,5 +119,5 @@ def test_two_pairs_of_a_run_may_not_have_the_same_route_table() -> None:
 
 def test_a_pair_without_a_name_claims_the_one_that_it_has_in_the_inventory() -> None:
     hostvars = {"east": {}, "west": {"provision_name": "east"}}
-    pairs = module(ActionModule)._pairs({"groups": {}, "ansible_play_hosts": [*hostvars], "hostvars": hostvars})
+    pairs = module(ActionModule)._clusters({"groups": {}, "ansible_play_hosts": [*hostvars], "hostvars": hostvars})
     assert [pair["name"] for pair in pairs.values()] == ["east", "east"]

@@ -17,10 +17,10 @@ import botocore.session
 import pytest
 from ansible_collections.evernat.aws.plugins.action.role_settings import _options
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused, walk
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.checks import preflight, variables
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.plan.factory import build_plan
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.resources.account import Account, ControlNode
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.checks import preflight, variables
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.factory import build_cluster
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.plan.factory import build_plan
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources.account import Account, ControlNode
 from botocore.validate import ParamValidator
 
 from tests.support.plugins.role_variables import judged
@@ -60,7 +60,7 @@ def validated(name, value):
 def calls(wanted_json):
     """Return the calls that create the cluster in the sample account."""
     wanted, steps = json.loads(wanted_json), []
-    account = Account(build_pair({"ssh_port": 22, **wanted}, copy.deepcopy(PLACE)), ControlNode())
+    account = Account(build_cluster({"ssh_port": 22, **wanted}, copy.deepcopy(PLACE)), ControlNode())
     if errors := preflight.problems(account)[0]:
         raise Refused("\n".join(errors))
 

@@ -11,7 +11,7 @@ from typing import Any
 import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils import _cluster_plan
 from ansible_collections.evernat.aws.plugins.plugin_utils._cluster_plan import order, plan
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars, role_input
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import host_vars, role_input
 
 from tests.support.plugins.sample_pair import in_a_ring, look
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import host_vars
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_digests import digests
 
 CLIENTS = ["10.0.2.0/24", "10.0.3.0/24"]

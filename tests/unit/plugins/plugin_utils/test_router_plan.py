@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import host_vars, role_input
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import host_vars, role_input
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import plan
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import check_without_host
 

@@ -30,7 +30,7 @@ def acl(*entries: Entry) -> list[dict[str, Any]]:
 
 
 def pair(*entries: Entry) -> list[str]:
-    found = firewalls.acl_of_pair("subnet-1", acl(*entries), CLIENTS)
+    found = firewalls.acl_of_cluster("subnet-1", acl(*entries), CLIENTS)
     return [gap.text.removeprefix("the network ACL acl-1 of subnet-1 blocks ") for gap in found]
 
 
@@ -301,7 +301,7 @@ def test_ipv6_clients_need_ipv6_rules_in_the_acl(allowed: list[str], blocked: li
         for egress in (False, True)
     ]
     acls = [{"NetworkAclId": "acl-1", "Associations": [{"SubnetId": "subnet-1"}], "Entries": entries}]
-    found = firewalls.acl_of_pair("subnet-1", acls, [*CLIENTS, *IPV6_CLIENTS])
+    found = firewalls.acl_of_cluster("subnet-1", acls, [*CLIENTS, *IPV6_CLIENTS])
     assert [gap.text.partition("the clients ")[2] for gap in found] == [", ".join(blocked)] * 2 * bool(blocked)
 
 

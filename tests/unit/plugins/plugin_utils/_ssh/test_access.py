@@ -18,8 +18,8 @@ from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
 from ansible.vars.manager import VariableManager
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model import role_input
-from ansible_collections.evernat.aws.plugins.plugin_utils._pair.model.factory import build_pair
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import role_input
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.factory import build_cluster
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.access import Inspection, SshAccess
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.connection import ACCEPT_NEW
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.inventory import variables_of
@@ -59,11 +59,11 @@ class Home:
         return SshAccess(task, Templar(loader), SYSTEMS, self.wanted)
 
     def inspect(self) -> Inspection:
-        return self._access().inspect(build_pair(self.wanted, {**PLACE, "keys": []}))
+        return self._access().inspect(build_cluster(self.wanted, {**PLACE, "keys": []}))
 
     def added(self) -> dict[str, Any]:
         """Return the variables that nat-a gets in addition to the inventory's."""
-        return self._access().entries(role_input.hosts(build_pair(self.wanted, FOUND)))[0]["connection"]
+        return self._access().entries(role_input.hosts(build_cluster(self.wanted, FOUND)))[0]["connection"]
 
 
 @pytest.fixture
