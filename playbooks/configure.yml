@@ -60,10 +60,11 @@
     - name: Check the settings
       evernat.aws.nat_host_preflight:
         roles: [router, cluster, monitoring]
-        skipped: "{{ ansible_skip_tags | list + (__configure_tags | reject('in', ansible_run_tags) | list if ansible_run_tags is subset(__configure_tags) else []) }}"
+        skipped: "{{ ansible_skip_tags | list + (__configure_unselected if ansible_run_tags is subset(__configure_tags) else []) }}"
       register: __configure_wanted
       vars:
         __configure_tags: [router, cluster, monitoring, verify]
+        __configure_unselected: "{{ __configure_tags | reject('in', ansible_run_tags) | list }}"
       tags: [always, check]
 
     - name: Check that each node has its NAT ENI for Elastic IP failover

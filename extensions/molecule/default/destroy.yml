@@ -14,4 +14,3 @@
     - name: Show where the journals are
       ansible.builtin.debug:
         msg: "{{ lab_down.stdout }}"
-      when: lab_down is changed
