@@ -743,6 +743,10 @@ releases:
         text, and ``site`` corrects existing tags. A blank value in ``provision_vpc_tags``,
         ``provision_subnet_tags`` or ``provision_route_table_tags`` matches empty
         text. If you depend on the text ``None``, write ``"None"``.
+      - A run that lacks a node, because of ``--limit`` or because the node is unreachable,
+        refuses to change Corosync's key, timers or nodes, the routing table, the
+        rule priority or replication, to turn on fencing, and to generate a key. Make
+        such a change in a run with all nodes. Terraform's rollout is not affected.
       - A webhook's token or password is refused with ``http://`` to a public name
         or address. Use ``https://``, or the server's private IP address.
       - Every duration and count has a range, which the settings reference states.
@@ -753,9 +757,23 @@ releases:
         entry with 0. Lower a ``cluster_stickiness`` above 249998, which prevented
         switchovers. With Terraform, ``apply`` fails with the setting's name, and
         the instances keep their last working release and settings.
+      - From 0.4.0 - An instance that was offline during the upgrade may not rejoin
+        until you restart Corosync, which can leave a link unused after failed path
+        MTU discovery. A connection that the old egress filter accepted can stay open
+        after you remove its name, if that name resembles a listed one.
+      - From 0.4.0 or earlier - For NAT64, add ``ec2:AssignIpv6Addresses`` and ``ec2:UnassignIpv6Addresses``
+        to the operator's policy.
+      - From 0.6.0 or earlier - End a bypass before you upgrade, if you can. Those
+        versions did not record its routes. To redirect one that uses your own gateways,
+        pass ``-e @pair.yml``, and name any unlisted tables in ``bypass_route_table_ids``.
+        Instances of 0.5.0 or earlier take the routes back from a bypass in a failover,
+        so stop them for its duration.
       - In enforce mode, an entry of ``router_egress`` with a path or query is refused,
         because it allowed the whole host. Remove the path, or use a host name of
         its own, such as a bucket's.
+      - In your own playbooks, replace the entry point ``input`` of the role ``cluster``
+        with ``check_settings``, and the modules and filters under "Removed Features"
+        as described there.
       - Terraform - If a resource with ``create_before_destroy`` depends on the module,
         giving a route table another key or zone needs a ``moved`` block. Without
         one, ``apply`` fails with ``RouteAlreadyExists``, and the table keeps its
@@ -788,10 +806,32 @@ releases:
         ``apply -target``. Remove the key ``ipv6`` before a rollback.'
       - The health check removes rules that you add to an ``evernat-*`` chain of iptables.
         Move them to ``FORWARD`` or to a chain of your own.
+      - The nodes of a cluster must agree on the variables that determine their IAM
+        role, such as ``monitoring_topic_arn``, and on those that they share, such
+        as ``cluster_token``. Move these from ``host_vars`` to a group. In the former,
+        use no facts of the nodes.
       - The playbook ``site`` refuses a ``provision_elastic_ips`` whose positions
         have shifted because an instance lost or regained its route tables, if that
         would release an egress IP. List the egress IP of each instance that has route
         tables.
+      - The playbooks wait one minute instead of five for a node that refuses the
+        SSH key. Only ``site`` still waits five, for a new instance with ``provision_user_data``.
+        If your own user data or image installs the key later than that, let it finish
+        before you run ``configure`` or ``site``.
+      - The role ``provision`` refuses to move a route table to another egress IP.
+        Run the playbook ``site`` for that change.
+      - 'The role ``provision`` refuses to replace a working route or egress IP before
+        the nodes are configured, and its entry point ``routes`` refuses unless a
+        node forwards. Set ``provision_put_routes: false``, and run ``tasks_from:
+        routes`` after the roles ``router`` and ``cluster``, in the same run.'
+      - 'The roles ``provision``, ``router`` and ``cluster`` refuse the strategies
+        ``free`` and ``host_pinned``, and the last two also a ``serial`` that separates
+        the nodes of a cluster. Use ``strategy: linear``, and remove ``serial``.'
+      - They also refuse a ``provision_`` variable that is set only for the nodes.
+        Delete it, or move it to ``evernat_pairs``.
+      - Upgrade the nodes with ``site``, ``configure`` or ``apply`` before you run
+        another playbook. ``switchover`` and ``upgrade`` need ``evernat move``, which
+        0.1.0 lacks, and ``trial`` cannot pass the egress filter of 0.4.0.
       - With ``provision_network``, ``site`` refuses another working default route
         in the private table, instead of replacing it. To keep the route, replace
         ``provision_network`` with ``provision_subnet_id`` and the route tables that
@@ -802,17 +842,35 @@ releases:
         NAT64. The upgrade is refused before any instance changes if the active node''s
         rules would block ``evernat trace``. Remove or narrow the rule, or add the
         message''s rule for the test client to your allow list.'
+      - You can roll back only to the previous release, 0.7.3. Follow "Rollback" in
+        ``docs/upgrading.md``.
       - '``site`` and ``configure`` refuse a ``cluster_egress_ip`` that is not an
         IPv4 address, and ``site`` a ``provision_topic_arn`` that is not a topic''s
         ARN. Correct the value, or remove the setting.'
+      - '``site`` and the role ``provision`` refuse a ``router_``, ``cluster_`` or
+        ``monitoring_`` variable that is set for ``evernat_pairs`` or ``localhost``
+        and that the nodes do not get. It had no effect on them. Delete it, or move
+        it to ``evernat_hosts``, which turns it on. Try a ``router_egress`` that you
+        move in monitor mode first. The same value in both groups still works.'
+      - '``site`` refuses a variable in ``group_vars`` or ``host_vars`` that Ansible
+        does not read for it: those in the working directory, or beside a playbook
+        that imports ``site``. Delete the variable, or move these folders beside your
+        inventory.'
       - '``site``, ``configure`` and the role ``router`` refuse filter settings that
         are not in ``router_egress``, such as unindented keys, ``egress`` or ``router_egress_mode``.
         Move them there. If such a variable is your own, rename it, or set ``router_egress:
         {mode: off}`` if you use no filter. ``site`` also refuses a filter that is
         set only for the cluster''s inventory host. Move it to the group ``evernat_hosts``.'
+      - '``site``, ``verify``, ``switchover`` and ``upgrade`` fail if ``--limit``
+        selects a cluster without its nodes. Write ``--limit ''nat-1a*''``. To check
+        only the AWS resources, run the role ``provision`` with ``tasks_from: verify``.'
       - '``teardown`` does not terminate an instance that only has the cluster''s
         tags, such as one restored from a backup. If that instance uses the cluster''s
         security group, instance profile or VPC, terminate or move it first.'
+      - '``verify``, and the playbooks that begin with it, fail if ``--limit`` selects
+        no cluster. ``site``, ``teardown``, ``bypass``, ``finish_bypass`` and ``to_nat_gateways``
+        do so unless it selects unrelated hosts. These runs did nothing, and exited
+        with 0. Add the cluster''s host, or ``localhost``.'
       - bypass - asks before clients go around a firewall endpoint, transit gateway
         or VPN through which the cluster sends, and stops without a terminal. To allow
         that in an unattended bypass, pass ``-e bypass_unfiltered=true``. If you already
@@ -828,6 +886,11 @@ releases:
         or attachment, or stop its instance, while a route leads to it. This includes
         in-place updates, replacements, and new resources that take the address or
         the ENI. Move the routes first, or leave that change out of the step.
+      - eni_move - An empty or malformed ID is an error in every option and state,
+        and so is an empty value in a filter such as ``subnet-id``. Where a task passes
+        an empty string for an option that it does not need, write ``default(omit)``.
+      - nat_sourcedest - A task without any ID fails instead of reporting ``ok``.
+        If your lists may both be empty, skip the task with ``when``.
       - site - A ``provision_public_key`` that differs from the key of the existing
         key pair is refused. It had no effect. If each colleague looks up their own
         key, remove the variable. To change the key, follow "Add, rotate or revoke
@@ -863,16 +926,27 @@ releases:
         the cluster's tags.
       - Errors about ``cluster_nodes``, ``cluster_eni_ip``, ``cluster_subnet_cidr``,
         ``cluster_services`` and ``router_services`` name the setting.
+      - On Debian 13, a refused SSH key is no longer blamed on the security group.
       - Terraform - The module's error messages no longer grow with the input.
       - Terraform - ``plan`` refuses tags, an ``iam_path``, policy ARNs and a number
         of route tables that exceed AWS's fixed limits, and names the input. ``apply``
         could fail after it had created dozens of resources.
+      - The IAM role, the alarms and automatic replacement follow ``cluster_check_interval``,
+        ``cluster_fencing``, ``cluster_repair_drift``, ``cluster_session_manager``,
+        ``monitoring_alarm_topic_arn``, ``monitoring_cloudwatch_namespace`` and ``monitoring_topic_arn``
+        in the nodes' groups. If you have set one only there, the next ``site`` applies
+        it in AWS too. Preview that with ``--check``.
+      - The first ``site`` or ``configure`` waits for a reboot at the end of the user
+        data.
       - The manual names the instance families that get unlimited CPU credits, which
         are T2, T3, T3a and T4g.
       - The nodes now get the validated value of each setting. A blank or null one
         gets its default, a trailing comment is removed, and ``0x10`` is 16. A blank
         ``cluster_monitor_interval`` removed the health check, and a blank ``cluster_start_timeout``
         meant 20 s.
+      - The nodes' files no longer contain the control node's ``ansible_managed``.
+        If it had a date or a name, each colleague's run restarted services and replaced
+        the images. If you have set your own text, that happens once more.
       - The playbook ``trial`` no longer makes a NAT instance read the test client's
         whole record every second. A long trial could exhaust that instance's memory.
       - The playbooks ``bypass``, ``finish_bypass`` and ``to_nat_gateways`` no longer
@@ -880,8 +954,15 @@ releases:
         VPC.
       - The playbooks no longer pass ``--local`` to ``cibadmin``, which Pacemaker
         3.0 deprecates.
+      - The progress of AWS calls goes to standard error, so the output of a JSON
+        callback is valid JSON.
       - The role ``cluster`` no longer fails with "Argument list too long" for eight
         nodes with long names.
+      - The role ``provision`` passes Ansible's argument validation without ``provision_failover``.
+      - 'The role ``provision`` with ``tasks_from: replacement`` reported success
+        and created nothing. It now enables automatic replacement.'
+      - The status says what ``crm_resource --move --node`` does. With ``--lifetime``,
+        it names the node, and an expired preference no longer blocks a switchover.
       - The subject of an SNS message has at most 99 characters, as SNS requires.
       - With Terraform, ``hand_over`` takes effect even if the instances refuse another
         setting of the same ``apply``.
@@ -889,6 +970,13 @@ releases:
         Manager however the setting is spelled, as in ``cluster_repair_drift = ["Route"]``.
       - With ``provision_network``, a new entry in ``provision_tags`` does not make
         ``site`` create the subnets again.
+      - With a stopped instance, ``site --check`` previews the other nodes and warns,
+        instead of failing after five minutes.
+      - With ansible-core 2.18, the role ``router`` no longer fails without an egress
+        filter, the filter's policy is valid JSON, and ``jinja2_native`` changes none
+        of the nodes' files.
+      - '``switchover`` checks the images for automatic replacement once, after the
+        switchover, instead of twice.'
       - check_plan.py - its time now grows only linearly with the numbers of resources,
         NAT gateways and VPCs. A state of 30,000 resources took 36 s.
       - cloud-init's hotplug hook is now also removed on Debian 12, where it ran during
@@ -896,6 +984,8 @@ releases:
       - egress filter - entries with an inner wildcard, such as ``bucket.s3.*.amazonaws.com``,
         no longer slow down each connection to their domain. A lookup among 10,000
         took 6 ms.
+      - eni_move - With ``state=attached``, an ``instance_id`` that is null no longer
+        detaches the network interface.
       - evernat top - its memory no longer grows with the length of the sample. It
         kept about 490 bytes for each closed connection. Beyond 10,000 clients or
         destinations of closed connections, it drops the smallest and reports the
@@ -910,6 +1000,14 @@ releases:
         as ``misplaced``.
       - An instance that loses its last route table keeps its egress IP, disassociated,
         and AWS charges for it. ``site`` prints the command that releases it.
+      - An unchanged ``site`` prints little more than half as many lines, and no skipped
+        task.
+      - In ``ansible-doc -l``, every plugin but ``eni_move``, ``nat_sourcedest`` and
+        ``nat_pair_info`` is marked as internal.
+      - In your own playbook, the roles wait for new instances and gather their facts.
+        Like ``site``, they suspend failback and the maintenance window, check forwarding
+        before the routes change, and wait for metrics before they create alarms.
+        See ``docs/own-playbooks.md``.
       - Terraform - New tag keys no longer fail with ``AlreadyExistsException`` if
         a resource with ``create_before_destroy`` depends on the module. After a failure,
         the next ``apply`` also waits for the routes.
@@ -918,6 +1016,8 @@ releases:
       - With ``provision_network``, ``site`` leaves a working default route of the
         public table, and a subnet that has another route table, and warns of them.
         To undo such a change, delete the route or the association, and run ``site``.
+      - Without ``provision_admin_cidrs``, the role ``provision`` allows SSH from
+        the control node, as ``site`` does.
       - '``evernat status``, ``verify``, ``show_status.py`` and the alerts warn if
         ``cloud_init`` or the user data has failed on an instance (``cloud-init``).
         The warning blocks nothing, and stays until you clear it. After the upgrade,
@@ -941,11 +1041,26 @@ releases:
       - site - ``provision_tags`` also reach existing resources, except the instances'
         primary ENIs. A value that you changed in AWS is set back. No tag is removed,
         and no IAM permission is new.
-      release_summary: Released on 2027-01-05. Ordinary edits and neighbors do not
-        cost an egress IP, a backup, a route or a ban, and nothing goes around the
-        egress filter or your firewall rules without your consent. A setting takes
-        effect as it was validated, or is refused before any change. Several inputs
-        that were accepted are refused, so read the required actions before you upgrade.
+      release_summary: Released on 2027-01-05. Read the required actions before you
+        upgrade. Your DROP and REJECT rules in FORWARD start to apply to the clients,
+        and so do some variables in the nodes' groups to the IAM role. Several inputs
+        that had no effect or did harm are refused, and the deprecated modules and
+        filters are removed. In return, ordinary edits and neighbors do not cost an
+        egress IP, a backup, a route or a ban, and nothing goes around the egress
+        filter or your firewall without your consent. A setting takes effect as it
+        was validated, or is refused before any change. The roles build a complete
+        cluster from your own playbook. No version has run on AWS yet.
+      removed_features:
+      - The filter ``cidrs_behind``. Read the subnets with ``amazon.aws.ec2_vpc_route_table_info``
+        and ``amazon.aws.ec2_vpc_subnet_info``.
+      - The filters ``address_problem`` and ``cidr_problem``. Use the filter ``ansible.utils.ipaddr``.
+      - The filters ``client_subnet_problem``, ``default_route_problem`` and ``public_subnet_problem``.
+        The role ``provision`` makes these checks, also in check mode.
+      - The module ``nat_addresses``. Use ``amazon.aws.ec2_eni`` with ``secondary_private_ip_address_count``.
+      - The module ``nat_host``. Use ``amazon.aws.ec2_instance``.
+      - The pages ``docs/choose.md``, ``docs/how-it-works.md``, ``docs/on-call.md``
+        and ``docs/settings.md``, which only held links. See ``docs/planning.md``,
+        ``docs/architecture.md``, ``docs/troubleshooting.md`` and ``docs/reference/settings.md``.
       security_fixes:
       - An ``ACCEPT`` rule in a chain of your own no longer lets other sources than
         the clients through the NAT, or lets clients reach link-local addresses.
@@ -955,13 +1070,18 @@ releases:
     fragments:
     - bans.yml
     - bypass.yml
+    - errors.yml
     - forward.yml
     - generated.yml
     - growth.yml
+    - inventory.yml
     - judge.yml
+    - output.yml
     - plancheck.yml
     - provision.yml
     - provision.yml
+    - removals.yml
+    - roles.yml
     - settings.yml
     - status.yml
     - summary.yml
@@ -969,4 +1089,16 @@ releases:
     - terraform.yml
     - terraform.yml
     - timing.yml
+    modules:
+    - description: (internal) Check a node's firewall before it changes
+      name: nat_host_firewall
+      namespace: ''
+    - description: (internal) Validate the settings before a role changes a node
+      name: nat_host_preflight
+      namespace: ''
+    plugins:
+      lookup:
+      - description: (internal) List the inventory hosts that stand for clusters
+        name: clusters
+        namespace: null
     release_date: '2027-01-05'
