@@ -36,7 +36,7 @@ def declared_type(hint):
 def test_each_variable_has_its_type_and_is_optional_if_its_default_is_null():
     expected = {
         name.removeprefix("provision_"): expected_type(option) | None
-        if DEFAULTS[name] is None
+        if DEFAULTS.get(name) is None
         else expected_type(option)
         for name, option in OPTIONS.items()
     }
@@ -45,7 +45,7 @@ def test_each_variable_has_its_type_and_is_optional_if_its_default_is_null():
 
 def test_get_reads_only_declared_keys():
     """mypy reports an unknown key in brackets, but not as the argument of get()."""
-    sources = [file.read_text() for file in (ROOT / "plugins" / "plugin_utils" / "_pair").rglob("*.py")]
+    sources = [file.read_text() for file in (ROOT / "plugins" / "plugin_utils" / "_provision").rglob("*.py")]
     keys = {key for text in sources for key in re.findall(r'\bwanted\.get\("(\w+)"', text)}
     assert "nat64" in keys
     assert keys <= get_type_hints(Settings).keys()
