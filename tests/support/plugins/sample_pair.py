@@ -34,6 +34,7 @@ WANTED: dict[str, Any] = {
     "ssh_port": 22,
     "ssh_user": "admin",
     "open_ports": [],
+    "user_data": "",
     "monitoring_cidrs": [],
     "rules_per_group": 60,
     "replace_default_routes": False,
@@ -75,6 +76,7 @@ def instance(host: str, number: int) -> dict[str, Any]:
     return {
         "InstanceId": f"i-{host}",
         "State": {"Name": "running"},
+        "LaunchTime": "2027-01-01 00:00:00+00:00",
         "PrivateIpAddress": f"10.0.1.{number}",
         "NetworkInterfaces": [primary],
         "Placement": {"AvailabilityZone": "eu-west-1a"},
