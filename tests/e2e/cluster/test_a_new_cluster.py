@@ -5,6 +5,9 @@
 from __future__ import annotations
 
 import json
+import re
+
+import pytest
 
 from tests.support import streams
 from tests.support.e2e.pair_under_test import PairUnderTest
@@ -20,11 +23,23 @@ def test_three_values_and_the_failover_method_are_enough(pair: PairUnderTest) ->
         assert traffic.stop().connects_failed == 0
 
 
+def standard_output(pair: PairUnderTest, playbook: str, as_json: bool = False) -> str:
+    run = streams.play(pair.lab.operator, f"evernat.aws.{playbook}", "-e", f"@{pair.lab.pair_file}", as_json=as_json)
+    assert run.returncode == 0, run.stdout + run.stderr
+    return run.stdout
+
+
 @BOTH
 def test_an_unchanged_site_is_short_and_names_only_the_work_that_it_does(pair: PairUnderTest) -> None:
-    run = pair.playbook("site")
-    assert run.changed == 0
-    names = streams.task_names(run.output)
+    output = standard_output(pair, "site")
+    assert re.findall(r"\bchanged=(\d+)", output) == ["0"] * 3
+    names = streams.task_names(output)
     assert [name for name in names if names.count(name) > 1] == []
-    assert "skipping: [" not in run.output
-    assert len(run.output.splitlines()) <= 130, run.output
+    assert "skipping: [" not in output
+    assert len(output.splitlines()) <= 130, output
+
+
+@pytest.mark.parametrize("playbook", ["site", "verify"])
+def test_a_json_callback_prints_only_json(pair: PairUnderTest, playbook: str) -> None:
+    results = json.loads(standard_output(pair, playbook, as_json=True))
+    assert "is healthy" in json.dumps(results)
