@@ -5,12 +5,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
-from ansible.errors import AnsibleLookupError
-from ansible.plugins.lookup import LookupBase
-from ansible_collections.evernat.aws.plugins.plugin_utils import _limit
-
 DOCUMENTATION = r"""
 name: clusters
 short_description: (internal) List the inventory hosts that stand for clusters
@@ -40,6 +34,12 @@ _list:
   type: list
   elements: str
 """
+
+from typing import Any
+
+from ansible.errors import AnsibleLookupError
+from ansible.plugins.lookup import LookupBase
+from ansible_collections.evernat.aws.plugins.plugin_utils import _limit
 
 
 class LookupModule(LookupBase):

@@ -16,7 +16,7 @@ PRIVATE to the collection.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import NamedTuple
+from typing import NamedTuple, Union
 
 MAX_READ_LAG_SECONDS = 5.0  # seconds that a read may lag behind a write that EC2 accepted
 ATTACH_RESERVE_SECONDS = 2.0  # seconds reserved for the attach; with less time left, the ENI is not detached
@@ -148,7 +148,7 @@ class Refuse(NamedTuple):
     reason: str
 
 
-Step = Done | Detach | Attach | Wait | Refuse
+Step = Union[Done, Detach, Attach, Wait, Refuse]
 
 
 def plan(interface: Interface, wanted: Wanted, facts: MoveHistory) -> Step:

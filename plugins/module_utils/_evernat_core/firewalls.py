@@ -15,12 +15,12 @@ from __future__ import annotations
 import ipaddress
 import itertools
 from collections.abc import Iterable, Iterator, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, Union
 
 from .routes import AwsObject, field
 
 Cidr = ipaddress.IPv4Network
-AnyCidr = ipaddress.IPv4Network | ipaddress.IPv6Network
+AnyCidr = Union[ipaddress.IPv4Network, ipaddress.IPv6Network]
 # Address ranges that are not part of the internet.
 PRIVATE = [
     Cidr(cidr)

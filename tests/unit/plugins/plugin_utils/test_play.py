@@ -10,7 +10,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._play import node_prob
 NODES = ["nat-a", "nat-b"]
 
 
-def problems(strategy="linear", selected=NODES, failed=(), batch=None):
+def problems(strategy="linear", selected=(*NODES,), failed=(), batch=None):
     alive = [host for host in selected if host not in failed]
     variables = {"ansible_play_hosts_all": selected, "ansible_play_hosts": alive, "ansible_play_batch": batch or alive}
     return node_problems("cluster", strategy, NODES, variables)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import random
 from dataclasses import dataclass
+from typing import Union
 
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
@@ -127,7 +128,7 @@ MODELS = st.fixed_dictionaries(
         "taken_indexes": st.sampled_from([(0,), (0, 1)]),
     }
 )
-Ending = Outcome | MoveError
+Ending = Union[Outcome, MoveError]
 
 
 def live(model: Model, *movers: Plan) -> dict[str, Ending]:
