@@ -16,6 +16,7 @@ import pytest
 from lab import ROOT
 from lab.operator import Operator
 from tests.support.snapshots.inventories import EGRESS, EXISTING, FENCED, NAT64, SETTINGS, ZONES
+from tests.support.snapshots.world import FACTS
 
 HERE = Path(__file__).parent
 RECORDER = ROOT / "tests/support/emulator/recording_action.py"
@@ -26,7 +27,7 @@ NODE = {
     "ansible_python_interpreter": sys.executable,
     "cluster_authkey": "0123456789abcdef" * 16,
     "__cluster_is_new": False,
-    "__router_sync_link": "ens5",
+    "ansible_facts": {"effective_user_id": 0, **{name.removeprefix("ansible_"): fact for name, fact in FACTS.items()}},
     "__router_flows": 65536,
 }
 CLUSTERS = {

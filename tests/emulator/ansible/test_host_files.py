@@ -18,7 +18,8 @@ from lab.operator import Operator
 
 VARIABLES = {
     "ansible_python_interpreter": sys.executable,
-    "__router_sync_link": "ens5",
+    # Instead of this machine's facts.
+    "ansible_facts": {"effective_user_id": 0, "ens5": {"device": "ens5", "ipv4": {"address": "10.0.1.11"}}},
     "__router_flows": 65536,
     "router_eni_ip": "10.0.1.100",
     "router_eni_mac": "06:00:00:00:00:01",

@@ -29,7 +29,7 @@ def steps_in(run: subprocess.CompletedProcess[str]) -> list[str]:
 
 def test_a_preview_has_its_steps_once_in_the_output_of_either_callback(site: Site) -> None:
     steps = steps_in(play(site, "evernat.aws.site", "--check", as_json=True))
-    assert any(step.startswith("launch nat-a") for step in steps)
+    assert any(step.startswith("start the instance nat-a") for step in steps)
 
     run = play(site, "evernat.aws.site", "--check")
     assert re.findall("^nat: would (.*)", run.stdout, re.MULTILINE) == steps
@@ -40,7 +40,7 @@ def test_a_preview_has_its_steps_once_in_the_output_of_either_callback(site: Sit
 def test_progress_goes_to_stderr(site: Site) -> None:
     run = play(site, PROVISION, REPLACEMENT, "-e", "revision=1")
     assert run.returncode == 0, run.stdout + run.stderr
-    assert all(re.search(f"^nat: .*{text}", run.stderr, re.MULTILINE) for text in ("target", "launch nat-a", "image"))
+    assert all(re.search(f"^nat: .*{text}", run.stderr, re.MULTILINE) for text in ("target", "start the", "image"))
     assert not re.search("^nat: ", run.stdout, re.MULTILINE)
 
 
