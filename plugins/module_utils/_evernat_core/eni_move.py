@@ -427,7 +427,9 @@ class _Mover:
     def _back_off(self, action: str, error: ApiError) -> None:
         times = self.errors[action] = self.errors.get(action, 0) + 1
         self.throttled = self.throttled or error.busy
-        self.waiting_for = f"{action} to succeed, which answered {error}"
+        is_cut_short = error.code == "Timeout" and self.clock.now() >= self.deadline
+        if times == 1 or not is_cut_short:  # otherwise the earlier error is the reason
+            self.waiting_for = f"{action} to succeed, which answered {error}"
         if error.stale and times == 1:
             return  # a stale read needs a new read, not a delay
         self._pause(backoff(times, self.rng, most=MAX_RETRY_DELAY_SECONDS), None)

@@ -657,3 +657,9 @@ def test_the_machines_own_clock() -> None:
     before = clock.now()
     clock.sleep(0.01)
     assert clock.now() - before >= 0.01
+
+
+@pytest.mark.parametrize(("fates", "reason"), [([THROTTLED, LOST], "RequestLimitExceeded"), ([LOST], "Timeout")])
+def test_a_call_that_the_deadline_cuts_short_does_not_hide_the_earlier_error(fates: list[Fate], reason: str) -> None:
+    with pytest.raises(MoveError, match=f"which answered {reason}"):
+        run(Model(holder=A, fate=Faults(describe=fates)), seconds=1)
