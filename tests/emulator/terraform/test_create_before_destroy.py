@@ -86,7 +86,7 @@ class Caller:
         routes, instances = self.routes(), self.running()
         for _attempt in range(2):
             output = " ".join(self.root.apply(codes=(1,)).split())
-            assert "RouteAlreadyExists" in output
+            assert "RouteAlreadyExists" in output, output
             assert "Add a moved block" in output
             assert self.routes() == routes
             assert self.running() >= instances
