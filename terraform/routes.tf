@@ -38,11 +38,7 @@ locals {
     for key, route in local.client_routes : key => local.has_floating_eni ? aws_network_interface.nat[var.name].id : local.active_enis[route.service]
   }
 
-  # The destinations of the module's routes, each with the filter of DescribeRouteTables that finds it.
-  route_filters = merge(
-    length(local.client_routes) > 0 ? { "0.0.0.0/0" = "route.destination-cidr-block" } : {},
-    length(local.nat64_routes) > 0 ? { "64:ff9b::/96" = "route.destination-ipv6-cidr-block" } : {},
-  )
+  missing_route_advice = "Apply again, without -refresh=false, to create it. If it disappears again, remove the other resource or inline route block that manages it."
 
   # The route tables that are used only outside their instance's AZ, where another instance is active.
   compared_services = { for name, zone in local.services : name => zone if length(local.services) > 1 }
@@ -151,21 +147,40 @@ resource "terraform_data" "routes_applied" {
   input = sort(concat(values(aws_route.this)[*].id, aws_route.clients[*].id, aws_route.clients_of_zone[*].id, values(aws_route.nat64)[*].id))
 }
 
-# Reads the routes back: after the second wait if a route or the wait changes, and otherwise during the plan.
+# These two read the routes back: after the second wait if a route or the wait changes, and otherwise during the plan.
+# As one block with for_each, they would make some plans fail at random: https://github.com/hashicorp/terraform/issues/34310
 # tflint-ignore: terraform_unused_declarations # its postcondition is its purpose
-data "aws_route_tables" "with_route" {
-  for_each   = local.route_filters
+data "aws_route_tables" "with_default_route" {
+  count      = length(local.client_routes) > 0 ? 1 : 0
   vpc_id     = local.location.vpc_id
   depends_on = [aws_route.this, aws_route.clients, aws_route.clients_of_zone, aws_route.nat64, aws_cloudformation_stack.routes_ready]
 
   filter {
-    name   = each.value
-    values = [each.key]
+    name   = "route.destination-cidr-block"
+    values = ["0.0.0.0/0"]
   }
   lifecycle {
     postcondition {
       condition     = length(setsubtract(local.route_table_ids, self.ids)) == 0
-      error_message = "The route for ${each.key} is missing in ${replace(join(" and ", setsubtract(local.route_table_ids, self.ids)), local.long_text, "$1 ... $2")}. Apply again, without -refresh=false, to create it. If it disappears again, remove the other resource or inline route block that manages it."
+      error_message = "The route for 0.0.0.0/0 is missing in ${replace(join(" and ", setsubtract(local.route_table_ids, self.ids)), local.long_text, "$1 ... $2")}. ${local.missing_route_advice}"
+    }
+  }
+}
+
+# tflint-ignore: terraform_unused_declarations # its postcondition is its purpose
+data "aws_route_tables" "with_nat64_route" {
+  count      = length(local.nat64_routes) > 0 ? 1 : 0
+  vpc_id     = local.location.vpc_id
+  depends_on = [aws_route.this, aws_route.clients, aws_route.clients_of_zone, aws_route.nat64, aws_cloudformation_stack.routes_ready]
+
+  filter {
+    name   = "route.destination-ipv6-cidr-block"
+    values = ["64:ff9b::/96"]
+  }
+  lifecycle {
+    postcondition {
+      condition     = length(setsubtract(local.route_table_ids, self.ids)) == 0
+      error_message = "The route for 64:ff9b::/96 is missing in ${replace(join(" and ", setsubtract(local.route_table_ids, self.ids)), local.long_text, "$1 ... $2")}. ${local.missing_route_advice}"
     }
   }
 }
