@@ -26,7 +26,7 @@ options:
     type: int
     default: 300
   facts:
-    description: The subsets of facts to gather afterwards, as in M(ansible.builtin.setup).
+    description: The subsets of facts to gather afterwards, as in C(ansible.builtin.setup).
     type: list
     elements: str
     default: []
