@@ -75,7 +75,7 @@
         path: /run/evernat-cutover
         state: absent
       changed_when: false
-      when: inventory_hostname not in groups.__evernat_moved | default([])  # the next play does it for these
+      when: inventory_hostname not in groups.__evernat_moved | default([])  # on those nodes, the next play removes the file
 
 # Every node has served the clients that change their egress IP. Now that their routes have moved, they get only the new one.
 - name: Configure the nodes for the moved route tables

@@ -9,7 +9,7 @@
   vars:
     cluster_egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"
 
-# A cutover needs the status, which names the active nodes. Without one, an interrupted run may have left its file behind.
+# Before a cutover, print the status, which names the active nodes. Otherwise, remove any cutover file that an interrupted run has left.
 - name: End the node's change
   ansible.builtin.shell: |
     rm -f /run/evernat-rollout

@@ -40,7 +40,8 @@ def test_a_preview_has_its_steps_once_in_the_output_of_either_callback(site: Sit
 def test_progress_goes_to_stderr(site: Site) -> None:
     run = play(site, PROVISION, REPLACEMENT, "-e", "revision=1")
     assert run.returncode == 0, run.stdout + run.stderr
-    assert all(re.search(f"^nat: .*{text}", run.stderr, re.MULTILINE) for text in ("target", "start the", "image"))
+    for text in ("target", "start the instance nat-a", "image"):
+        assert re.search(f"^nat: .*{text}", run.stderr, re.MULTILINE), text
     assert not re.search("^nat: ", run.stdout, re.MULTILINE)
 
 
