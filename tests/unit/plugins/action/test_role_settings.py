@@ -11,6 +11,7 @@ from ansible_collections.evernat.aws.plugins.action.role_settings import (
     HOST_CHECKS,
     ROLES_DIR,
     ActionModule,
+    _all_options,
     trust_as_template,
 )
 
@@ -108,6 +109,12 @@ def test_missing_variables_are_named(given: dict[str, Any], said: str) -> None:
 )
 def test_ordinary_input_just_works(given: dict[str, Any]) -> None:
     assert judged({**PAIR, **given}).problems == []
+
+
+def test_each_optional_variable_may_be_declared_without_a_value() -> None:
+    optional = [name for name, option in _all_options().items() if not option.get("required")]
+    assert "provision_failover" in optional  # the only one that has no default
+    assert judged({**dict.fromkeys(optional), **PAIR}).problems == []
 
 
 def test_a_users_own_variable_gets_a_warning() -> None:
