@@ -12,6 +12,7 @@
 # Before a cutover, print the status, which names the active nodes. Otherwise, remove any cutover file that an interrupted run has left.
 - name: End the node's change
   ansible.builtin.shell: |
+    set -e
     rm -f /run/evernat-rollout
     {% if __provision_cutover | default([]) %}
     {{ __cluster_command }} status --json
@@ -21,4 +22,6 @@
   register: __cluster_cutover_status
   changed_when: false
   # The status's exit code also reflects warnings.
-  failed_when: __cluster_cutover_status.rc | default(0) != 0 and __cluster_cutover_status.stdout | default('') is not match('{')
+  failed_when: >-
+    __cluster_cutover_status.stdout | default('') is not match('{') if __provision_cutover | default([])
+    else __cluster_cutover_status.rc | default(1) != 0
