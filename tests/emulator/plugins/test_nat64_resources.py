@@ -168,7 +168,8 @@ def test_an_ipv6_only_subnet_needs_dns64(account: Nat64Account) -> None:
 def test_ipv6_traffic_that_the_egress_filter_does_not_cover_gets_warnings(account: Nat64Account) -> None:
     def warnings(mode: str, *clients: str) -> str:
         egress = {"mode": mode, "groups": {"ci": {"clients": [*clients]}}}
-        return " ".join(account.run("nat_pair", True, routes="only", egress=egress).get("warnings", ()))
+        result = account.run("nat_pair", True, routes="only", egress=egress, is_filtered=mode == "enforce")
+        return " ".join(result.get("warnings", ()))
 
     account.set(nat64=True)
     account.start("elastic_ip")

@@ -70,7 +70,7 @@ def test_a_processs_resources_are_read_from_the_kernel() -> None:
 
 
 def test_the_override_is_the_documented_one() -> None:
-    assert f"\n    {operator.OVERRIDE}\n" in (ROOT / "roles" / "cluster" / "README.md").read_text()
+    assert f"\n$ sudo {operator.OVERRIDE}\n" in (ROOT / "docs" / "reference" / "problems.md").read_text()
 
 
 def test_a_newer_library_differs_in_its_version_alone() -> None:
