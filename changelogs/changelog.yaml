@@ -938,6 +938,7 @@ releases:
         it in AWS too. Preview that with ``--check``.
       - The first ``site`` or ``configure`` waits for a reboot at the end of the user
         data.
+      - The first run on a node no longer causes Ansible's warning about ``remote_tmp``.
       - The manual names the instance families that get unlimited CPU credits, which
         are T2, T3, T3a and T4g.
       - The nodes now get the validated value of each setting. A blank or null one
@@ -1089,6 +1090,7 @@ releases:
     - terraform.yml
     - terraform.yml
     - timing.yml
+    - tmp.yml
     modules:
     - description: (internal) Check a node's firewall before it changes
       name: nat_host_firewall

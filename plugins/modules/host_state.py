@@ -331,7 +331,7 @@ class Host:
         argv = shlex.split(command)
         if self._module.check_mode and not shutil.which(argv[0]):
             return  # its package is not installed yet
-        written = write_text(self._module.tmpdir, text)
+        written = write_text(tempfile.gettempdir(), text)  # Ansible's own folder would cause a warning on a new node
         try:
             code, output, errors = self._module.run_command([written if word == "%s" else word for word in argv])
         finally:

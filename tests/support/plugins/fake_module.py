@@ -21,8 +21,8 @@ class Module:
     said: the exit code, stdout and stderr of commands, by their first words. Other commands succeed silently.
     """
 
-    def __init__(self, said: Mapping[str, tuple[int, str, str]], check_mode: bool = False, tmpdir: str = "") -> None:
-        self._said, self.check_mode, self.tmpdir, self._diff = said, check_mode, tmpdir, True
+    def __init__(self, said: Mapping[str, tuple[int, str, str]], check_mode: bool = False) -> None:
+        self._said, self.check_mode, self._diff = said, check_mode, True
         self.commands: list[str] = []
         self.warnings: list[str] = []
 

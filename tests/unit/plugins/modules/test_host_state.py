@@ -186,8 +186,8 @@ def test_a_folder_is_open_to_all_unless_it_has_a_mode(item: dict[str, Any], tmp_
 
 
 @pytest.mark.parametrize(("more", "texts"), [({"content": "new text"}, ["new text"]), ({"mode": "0600"}, [])])
-def test_a_new_text_is_validated(item: dict[str, Any], tmp_path: Path, more: dict[str, str], texts: list[str]) -> None:
-    module, seen = Module({}, tmpdir=str(tmp_path)), []
+def test_a_new_text_is_validated(item: dict[str, Any], more: dict[str, str], texts: list[str]) -> None:
+    module, seen = Module({}), []
     module.run_command = lambda argv: seen.append(Path(argv[1]).read_text(encoding="utf-8")) or (0, "", "")
     module.run(host_state, files=[{**item, **more, "validate": "check %s"}])
     assert seen == texts
@@ -202,9 +202,10 @@ def test_an_item_counts_only_on_its_conditions(item: dict[str, Any], more: dict[
 
 @pytest.mark.parametrize(("program", "is_refused"), [(sys.executable, True), ("/nowhere", False)], ids=["is", "is not"])
 def test_check_mode_validates_with_what_is_installed(
-    item: dict[str, Any], tmp_path: Path, program: str, is_refused: bool
+    item: dict[str, Any], tmp_path: Path, monkeypatch: pytest.MonkeyPatch, program: str, is_refused: bool
 ) -> None:
-    module = Module({program: BROKEN}, check_mode=True, tmpdir=str(tmp_path))
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    module = Module({program: BROKEN}, check_mode=True)
     files = [{**item, "content": "", "validate": f"{program} %s"}]
     assert ("failed" in module.run(host_state, files=files)) is is_refused
     assert [path.name for path in tmp_path.iterdir()] == ["a.conf"]
