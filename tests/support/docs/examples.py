@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 import yaml
+from ansible.utils.vars import merge_hash
 
 from lab import ROOT
 
@@ -41,8 +42,8 @@ def filled(example: str, values: Mapping[str, str]) -> str:
 
 
 def with_keywords(playbook: str, hosts: str, **keywords: Any) -> str:
-    """Return a playbook whose plays for `hosts` have these keywords."""
-    plays = [{**play, **keywords} if play["hosts"] == hosts else play for play in yaml.safe_load(playbook)]
+    """Return a playbook whose plays for `hosts` have these keywords. `vars` adds to a play's own variables."""
+    plays = [merge_hash(play, keywords) if play["hosts"] == hosts else play for play in yaml.safe_load(playbook)]
     return yaml.safe_dump(plays, sort_keys=False)
 
 
