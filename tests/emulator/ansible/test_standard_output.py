@@ -7,6 +7,7 @@ from __future__ import annotations
 import json
 import re
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -46,8 +47,10 @@ def test_progress_goes_to_stderr(site: Site) -> None:
 
 
 @pytest.mark.slow
-def test_a_json_callback_prints_only_json(site: Site) -> None:
-    assert steps_in(play(site, PROVISION, REPLACEMENT, "-e", "revision=2", as_json=True))
+def test_a_json_callback_prints_only_json(site: Site, tmp_path: Path) -> None:
+    both = tmp_path / "both.yml"  # a callback prints one document for each playbook on the command line
+    both.write_text(json.dumps([{"import_playbook": str(each)} for each in (PROVISION, REPLACEMENT)]))
+    assert steps_in(play(site, both, "-e", "revision=2", as_json=True))
     assert steps_in(play(site, "evernat.aws.bypass", as_json=True))
 
     refused = play(site, "evernat.aws.finish_bypass", as_json=True)
