@@ -926,6 +926,8 @@ releases:
         the cluster's tags.
       - Errors about ``cluster_nodes``, ``cluster_eni_ip``, ``cluster_subnet_cidr``,
         ``cluster_services`` and ``router_services`` name the setting.
+      - NAT64 no longer loses one UDP reply in 65,535, whose checksum TAYGA computed
+        as 0.
       - On Debian 13, a refused SSH key is no longer blamed on the security group.
       - Terraform - The module's error messages no longer grow with the input.
       - Terraform - ``plan`` refuses tags, an ``iam_path``, policy ARNs and a number
@@ -1090,6 +1092,7 @@ releases:
     - terraform.yml
     - terraform.yml
     - timing.yml
+    - tmp.yml
     - tmp.yml
     modules:
     - description: (internal) Check a node's firewall before it changes

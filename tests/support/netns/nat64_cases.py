@@ -15,6 +15,7 @@ import select
 import signal
 import socket
 import socketserver
+import struct
 import sys
 import threading
 from collections.abc import Callable
@@ -22,6 +23,7 @@ from pathlib import Path
 from unittest import mock
 
 from evernat.kernel import data_path, netconfig, translator
+from evernat.kernel.icmp import checksum
 from lab.vpc import dns64
 from tests.support.netns.data_path import LINK_LOCAL, SECONDS, SERVICE_MARK
 from tests.support.netns.nat64_vpc import OWN, SPOKE, STRANGER, Nat64Vpc, ipv6_client
@@ -227,6 +229,21 @@ def a_stopped_node_sends_nothing_if_ipv6_routing_is_stale(vpc: Nat64Vpc) -> None
     for each in flows:
         each.attempt()
     assert select.select([each.server for each in flows], [], [], 0.3)[0] == []
+
+
+@case
+def a_reply_whose_checksum_becomes_zero_arrives(vpc: Nat64Vpc) -> None:
+    """One payload in 65,535 has that checksum when it leaves TAYGA. The second size is fragmented."""
+    flow = Flow64(vpc, UDP).exchange()
+    entry = vpc.shell("a", f"conntrack -L -f ipv6 -p udp --dport {flow.target[1]}").stdout
+    reply = dict(word.split("=") for word in entry.split() if "=" in word)  # the entry's second tuple wins
+    addresses = b"".join(socket.inet_pton(socket.AF_INET6, reply[key]) for key in ("src", "dst"))
+    for size in (2, 3000):
+        length = size + 8
+        headers = addresses + struct.pack("!5H", length, UDP, int(reply["sport"]), int(reply["dport"]), length)
+        payload = checksum(headers).to_bytes(2).ljust(size, b"\0")
+        flow.server.sendto(payload, flow.source)
+        assert flow.client.recv(size) == payload
 
 
 @case
