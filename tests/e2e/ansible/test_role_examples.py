@@ -24,7 +24,7 @@ def test_the_examples_build_a_cluster_that_forwards() -> None:
             "eni-0123456789abcdef0": eni["NetworkInterfaceId"],
             "06:00:00:00:00:01": eni["MacAddress"],
         }
-        inventory, playbook = lab.state / "hosts", lab.state / "playbook.yml"
+        inventory, playbook = lab.state / "inventory.ini", lab.state / "playbook.yml"
         lines = [f"{name} ansible_host={host['PublicIpAddress']}\n" for name, host in existing.hosts.items()]
         inventory.write_text("".join(lines))
         printed = "".join(map(examples.of_role, ("router", "cluster", "monitoring")))
