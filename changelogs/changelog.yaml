@@ -964,6 +964,8 @@ releases:
       - The role ``provision`` passes Ansible's argument validation without ``provision_failover``.
       - 'The role ``provision`` with ``tasks_from: replacement`` reported success
         and created nothing. It now enables automatic replacement.'
+      - The role ``router`` records the same hash of its settings as ``site`` and
+        ``configure``, so switching between them changes no node and takes no image.
       - The status says what ``crm_resource --move --node`` does. With ``--lifetime``,
         it names the node, and an expired preference no longer blocks a switchover.
       - The subject of an SNS message has at most 99 characters, as SNS requires.
@@ -1092,6 +1094,7 @@ releases:
     - terraform.yml
     - terraform.yml
     - timing.yml
+    - tmp.yml
     - tmp.yml
     - tmp.yml
     modules:

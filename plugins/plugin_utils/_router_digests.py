@@ -23,12 +23,14 @@ NODE_CONNTRACK_KEYS = ("nf_conntrack_max", "nf_conntrack_buckets")
 # These describe the service only with a floating ENI.
 FLOATING_ENI_SETTINGS = ("client_cidrs", "client_ipv6_cidrs", "eni_ip", "eni_last_ip", "eni_mac")
 NAT64_SETTINGS = ("nat64", "client_ipv6_cidrs")
+# In a user's playbook, the settings are a task's registered result, to which Ansible adds these.
+RESULT_KEYS = ("changed", "failed", "warnings", "deprecations")
 
 
 def digests(settings: Mapping[str, Any]) -> dict[str, str]:
     """Return a hash for each service, by its Elastic IP. The key of a floating ENI is the empty string."""
     unused = () if settings.get("nat64") else NAT64_SETTINGS
-    shared = _without(settings, (*NODE_SETTINGS, *unused, "services"))
+    shared = _without(settings, (*NODE_SETTINGS, *RESULT_KEYS, *unused, "services"))
     shared["conntrack"] = _without(settings.get("conntrack") or {}, NODE_CONNTRACK_KEYS)
     if not settings["services"]:
         return {"": _digest(shared)}

@@ -32,6 +32,10 @@ def test_the_nodes_of_a_floating_eni_agree() -> None:
     assert len(all_digests([{"name": name, "address": name} for name in "ab"])) == 1
 
 
+def test_a_registered_result_has_the_digest_of_its_settings() -> None:
+    assert digests({**SETTINGS, "changed": False, "failed": False, "warnings": ["a warning"]}) == digests(SETTINGS)
+
+
 @pytest.mark.parametrize("count", [2, 3, 5])
 def test_multi_az_nodes_agree_and_a_new_subnet_changes_only_its_service(count: int) -> None:
     nodes = [node(number) for number in range(count)]
