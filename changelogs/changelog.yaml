@@ -1081,12 +1081,15 @@ releases:
     - growth.yml
     - inventory.yml
     - judge.yml
+    - nat64-checksum.yml
     - output.yml
     - plancheck.yml
     - provision.yml
     - provision.yml
+    - remote-tmp.yml
     - removals.yml
     - roles.yml
+    - router-hash.yml
     - settings.yml
     - status.yml
     - summary.yml
@@ -1094,9 +1097,6 @@ releases:
     - terraform.yml
     - terraform.yml
     - timing.yml
-    - tmp.yml
-    - tmp.yml
-    - tmp.yml
     modules:
     - description: (internal) Check a node's firewall before it changes
       name: nat_host_firewall
