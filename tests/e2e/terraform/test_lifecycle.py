@@ -21,6 +21,10 @@ def problems(cluster, name):
     return {each["kind"] for each in cluster.status(name).get("troubles", [{"kind": "no answer"}])}
 
 
+def running_token(cluster, instance_id):
+    return int(cluster.run(instance_id, "corosync-cmapctl", "-g", "totem.token").split()[-1])
+
+
 def add_subnet(lab, cidr, address, name):
     """Create a subnet with a route table and a client in the first AZ. Return the table."""
     subnet, table = make_subnet(lab.ec2, lab.account.vpc_id, cidr, lab.account.zones[0].name)
@@ -80,8 +84,14 @@ def test_no_connection_dies_from_creation_to_destruction(tmp_path):
         cluster.apply(settings=None)
         assert not any("change-failed" in problems(cluster, name) for name in cluster.instances())
 
-        print("Change the instance type.")
+        print("Change a timer that all nodes share, although each instance configures only itself.")
         before = cluster.instances()
+        cluster.apply(settings={"cluster_token": 1500})
+        assert cluster.instances() == before
+        assert [running_token(cluster, each) for each in before.values()] == [1500] * 3
+        assert {name: problems(cluster, name) for name in before} == {name: set() for name in before}
+
+        print("Change the instance type.")
         cluster.apply(instance_types=["t3.medium"])
         after = lab.ec2.describe_instances(InstanceIds=[*cluster.instances().values()])["Reservations"]
         assert [each["Instances"][0]["InstanceType"] for each in after] == ["t3.medium"] * 3
