@@ -19,6 +19,12 @@ SEVERAL = {
 NODES = dict.fromkeys(("nat-1a-a", "nat-1a-b"), ("evernat_hosts", "evernat_nat_1a", "prod"))
 
 
+@pytest.fixture(autouse=True)
+def default_pattern_mismatch(monkeypatch: pytest.MonkeyPatch) -> None:
+    """ansible-test sets `error`, with which ansible-playbook itself refuses a host that the run has yet to add."""
+    monkeypatch.setattr("ansible.constants.HOST_PATTERN_MISMATCH", "warning")
+
+
 @pytest.mark.parametrize(
     ("limit", "has_nodes"),
     [
