@@ -14,5 +14,6 @@
   ansible.builtin.import_tasks: configure/timers.yml
 
 # Ansible prints every task that it skips, so a cluster that needs no optional step does not load them.
+# For each import in that file, ansible-core 2.18 renders the name again, without the node's variables. It needs the default for that.
 - name: Select the cluster's steps
-  ansible.builtin.include_tasks: "{{ 'configure/steady.yml' if __cluster_is_steady else 'configure/all_steps.yml' }}"
+  ansible.builtin.include_tasks: "{{ 'configure/steady.yml' if __cluster_is_steady | default(false) else 'configure/all_steps.yml' }}"
