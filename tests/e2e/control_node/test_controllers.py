@@ -49,8 +49,9 @@ def section_of(readme: str, heading: str) -> str:
 
 
 def blocks_of(section: str) -> list[str]:
-    """Return the code blocks as printed."""
-    return [block.strip() for block in re.findall(r"^```\n(.*?)^```$", section, re.MULTILINE | re.DOTALL)]
+    """Return the code blocks that name no language, as printed."""
+    blocks = re.findall(r"^```([^\n]*)\n(.*?)^```$", section, re.MULTILINE | re.DOTALL)
+    return [block.strip() for language, block in blocks if not language]
 
 
 SECTION = section_of((ROOT / "README.md").read_text(), "Deploy with Ansible")
