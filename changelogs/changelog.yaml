@@ -1000,6 +1000,8 @@ releases:
         failed only after resources had been created. They are refused before any
         change.
       minor_changes:
+      - A file in your project's folder ``tasks/``, such as ``verify.yml``, no longer
+        runs in place of a role's file of the same name.
       - Adding iptables rules ahead of the cluster's, except NAT rules, no longer
         counts as a repair or fails a monitor. ``evernat-router check`` reports it
         as ``misplaced``.
@@ -1079,6 +1081,7 @@ releases:
     - forward.yml
     - generated.yml
     - growth.yml
+    - imported_tasks.yml
     - inventory.yml
     - judge.yml
     - nat64-checksum.yml

@@ -4,7 +4,7 @@
 # Record for the provision role that this node is ready for client routes, and resume the failback that begin_change.yml has suspended.
 # Imported by main.yml and the playbook site. Requires __cluster_wanted, the validated role variables.
 - name: Check forwarding before changing the client routes
-  ansible.builtin.import_tasks: check_forwarding.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/check_forwarding.yml"
   when: __provision_is_node is defined and not ansible_check_mode
   vars:
     cluster_egress_url: "{{ verify_egress_url | default('https://checkip.amazonaws.com') }}"

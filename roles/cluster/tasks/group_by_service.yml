@@ -7,7 +7,7 @@
 # so an odd number of nodes needs a third group, evernat_remaining.
 # A node with an unfinished installation goes into evernat_unfinished_standbys or evernat_unfinished_active instead.
 - name: Check for upgrades
-  ansible.builtin.import_tasks: look_for_upgrades.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/look_for_upgrades.yml"
 
 - name: Download the upgrades before any switchover
   evernat.aws.nat_host_packages:
@@ -15,7 +15,7 @@
   when: __cluster_upgrades.packages | length > 0
 
 - name: Check that the standby can take over
-  ansible.builtin.import_tasks: check_switchover.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/check_switchover.yml"
 
 - name: Read the cluster status
   ansible.builtin.command: "{{ __cluster_command }} status --json"  # the evernat CLI

@@ -3,7 +3,7 @@
 ---
 # Default entry point of the cluster role, for a user's playbook: validate the variables, then join the NAT instances into a Corosync and Pacemaker cluster.
 - name: Connect to the node
-  ansible.builtin.import_tasks: connect.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/connect.yml"
 
 - name: Configure all nodes, or stop at the first failure
   any_errors_fatal: true
@@ -15,13 +15,13 @@
       register: __cluster_wanted
 
     - name: Suspend the maintenance window
-      ansible.builtin.import_tasks: hold_patching.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/hold_patching.yml"
 
     - name: Set up the cluster
-      ansible.builtin.import_tasks: setup.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/setup.yml"
 
     - name: End the change
-      ansible.builtin.import_tasks: end_change.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/end_change.yml"
 
     - name: Resume the maintenance window
-      ansible.builtin.import_tasks: release_patching.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/release_patching.yml"

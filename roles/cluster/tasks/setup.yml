@@ -4,14 +4,14 @@
 # Install and configure Corosync, Pacemaker and the resource agents on a node. Used by main.yml and the playbook site.
 # Requires __cluster_wanted, the validated role variables (see check_settings.yml).
 - name: Read the node's cluster state
-  ansible.builtin.import_tasks: configure/read_state.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/configure/read_state.yml"
 
 - name: Install the agents
-  ansible.builtin.import_tasks: configure/agents.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/configure/agents.yml"
 
 # Early, so that you can log in to a node that does not join.
 - name: Set up the optional timers
-  ansible.builtin.import_tasks: configure/timers.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/configure/timers.yml"
 
 # Ansible prints every task that it skips, so a cluster that needs no optional step does not load them.
 # For each import in that file, ansible-core 2.18 renders the name again, without the node's variables. It needs the default for that.

@@ -80,7 +80,7 @@
   changed_when: false
 
 - name: Verify that this node can take over
-  ansible.builtin.import_tasks: verify.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/verify.yml"
 
 - name: Resume automatic failback
   ansible.builtin.file:

@@ -8,4 +8,4 @@
   register: __monitoring_wanted  # the validated role variables, which setup.yml reads
 
 - name: Set up metrics and events
-  ansible.builtin.import_tasks: setup.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/setup.yml"

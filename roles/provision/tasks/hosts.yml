@@ -14,4 +14,4 @@
   delay: 2
 
 - name: Update the inventory
-  ansible.builtin.import_tasks: inventory.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/inventory.yml"

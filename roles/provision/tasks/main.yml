@@ -3,7 +3,7 @@
 ---
 # Default entry point of the provision role, for a user's playbook: create or update a NAT cluster's AWS resources, and wait for its instances.
 - name: Create the AWS resources
-  ansible.builtin.import_tasks: resources.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/resources.yml"
   vars:
     __provision_in_user_playbook: true
 

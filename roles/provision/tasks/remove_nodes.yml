@@ -5,7 +5,7 @@
 # Draining moves a node's Elastic IPs to other nodes. It comes first, because a node that shuts down gives them up before another may take over.
 # __provision_result is the result of create.yml: `leaving` names the nodes to remove, and `hosts` lists the remaining ones.
 - name: Add the remaining nodes to the inventory
-  ansible.builtin.import_tasks: inventory.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/inventory.yml"
 
 - name: Drain the nodes to be removed
   evernat.aws.nat_host_move:
@@ -21,7 +21,7 @@
     ansible_become: true
 
 - name: Terminate the drained instances
-  ansible.builtin.import_tasks: create.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/create.yml"
 
 - name: Update the inventory
-  ansible.builtin.import_tasks: inventory.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/inventory.yml"

@@ -3,7 +3,7 @@
 ---
 # Entry point routes, for a user's playbook: set the client routes, after the role cluster has configured the nodes in the same run.
 - name: Set the client routes
-  ansible.builtin.import_tasks: set_routes.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/set_routes.yml"
 
 # The role router has announced the cutover. Unconditional, because an interrupted run may have left the file behind.
 - name: Let the nodes manage the Elastic IPs and routes

@@ -6,7 +6,7 @@
 # The action refuses if the variables describe another VPC, Region or account than the cluster's.
 # settings.yml registers the validated role variables as __provision_wanted.
 - name: Read the settings
-  ansible.builtin.import_tasks: settings.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/settings.yml"
 
 - name: Remove the cluster's AWS resources
   module_defaults:

@@ -28,7 +28,7 @@
   when: __router_has_nat64
 
 - name: Set up the data path
-  ansible.builtin.import_tasks: data_path.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/data_path.yml"
 
 # The policy file is written first and removed last, so the next run completes an interrupted removal.
 - name: Remove the egress filter

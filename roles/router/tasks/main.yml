@@ -19,7 +19,7 @@
       register: __router_wanted
 
     - name: Check the rules in FORWARD
-      ansible.builtin.import_tasks: check_forward.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/check_forward.yml"
 
     - name: Begin the change
       ansible.builtin.import_role:
@@ -28,4 +28,4 @@
         rolespec_validate: false
 
     - name: Set up the data path
-      ansible.builtin.import_tasks: setup.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/setup.yml"

@@ -68,6 +68,15 @@ def _bulk(folder: str, names: list[str]) -> list[str]:
     return [name for name in names if name in ("build", "docs", "tests", "changelogs")]
 
 
+def add_namesakes(project: Path) -> None:
+    """Give a project a task file of its own for each name that the roles use."""
+    for tasks in ROOT.glob("roles/*/tasks"):
+        for file in tasks.rglob("*.yml"):
+            namesake = project / "tasks" / file.relative_to(tasks)
+            namesake.parent.mkdir(parents=True, exist_ok=True)
+            namesake.write_text("- ansible.builtin.fail: {msg: This is the colleague's file.}\n")
+
+
 @pytest.mark.parametrize("cluster", ["floating_eni", pytest.param("multi_az", marks=pytest.mark.slow)])
 def test_a_colleague_writes_the_same_files(installed: Path, tmp_path: Path, cluster: str) -> None:
     own = files_of_node(installed, tmp_path / "own", cluster, "", {"PYTHONHASHSEED": "1"})
@@ -76,6 +85,7 @@ def test_a_colleague_writes_the_same_files(installed: Path, tmp_path: Path, clus
     assert [path for path, content in files.items() if not isinstance(content, str | None)] == []
     assert any("cibadmin" in call.get("patch", "") for call in own)
 
+    add_namesakes(tmp_path / "colleague")
     colleagues = files_of_node(installed, tmp_path / "colleague", cluster, COLLEAGUES_SETTINGS, COLLEAGUES_ENVIRONMENT)
     assert colleagues == own
 

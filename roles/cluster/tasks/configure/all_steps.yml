@@ -20,14 +20,14 @@
   when: __cluster_was_installed and (__cluster_is_new or not __cluster_has_key or __cluster_old_addresses | length > 0 or __cluster_grows)
 
 - name: Configure and start Corosync and Pacemaker
-  ansible.builtin.import_tasks: configure/corosync.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/configure/corosync.yml"
 
 - name: Rejoin nodes that have different keys
   ansible.builtin.include_tasks: configure/rejoin.yml
   when: __cluster_runs_with_old_key and __cluster_is_split and not ansible_check_mode
 
 - name: Configure and start the cluster resources
-  ansible.builtin.import_tasks: configure/resources.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/configure/resources.yml"
 
 # Change the Corosync key only after the resources are configured, because the change restarts Pacemaker. It then cannot reload a running resource,
 # so nat_cluster would have to suspend failover briefly (plugins/module_utils/_impl/probed_resources.py).

@@ -15,7 +15,7 @@
       changed_when: true
 
     - name: Restart Corosync and Pacemaker
-      ansible.builtin.import_tasks: configure/restart.yml
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/configure/restart.yml"
 
     # Wait for the nodes to join Pacemaker, not only Corosync. The node attribute `barred` keeps a standby from taking over. It is missing until
     # the node has rejoined Pacemaker and a monitor action has restored it from the watcher (the daemon that probes the peer).

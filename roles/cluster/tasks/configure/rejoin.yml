@@ -9,7 +9,7 @@
 
 # This node is alone and has no clients, so the rest of the cluster needs no maintenance mode.
 - name: Restart an isolated node
-  ansible.builtin.import_tasks: configure/restart.yml
+  ansible.builtin.import_tasks: "{{ role_path }}/tasks/configure/restart.yml"
   when: __cluster_is_isolated
 
 - name: Change the key of the other nodes
