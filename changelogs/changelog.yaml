@@ -1023,6 +1023,8 @@ releases:
       - With ``provision_network``, ``site`` leaves a working default route of the
         public table, and a subnet that has another route table, and warns of them.
         To undo such a change, delete the route or the association, and run ``site``.
+      - With ansible-core 2.18, the verification of a node no longer fails with a
+        ``TypeError``, which also stopped ``site``.
       - Without ``provision_admin_cidrs``, the role ``provision`` allows SSH from
         the control node, as ``site`` does.
       - '``evernat status``, ``verify``, ``show_status.py`` and the alerts warn if
@@ -1085,6 +1087,7 @@ releases:
     - inventory.yml
     - judge.yml
     - nat64-checksum.yml
+    - oldest_core.yml
     - output.yml
     - plancheck.yml
     - provision.yml

@@ -198,6 +198,11 @@ def test_a_transient_problem_gets_time_to_clear(more: dict[str, bool], waits: in
     assert pauses == [1.0] * waits
 
 
+def test_the_time_to_settle_may_be_text() -> None:
+    said = json.dumps({"troubles": [trouble("unready", "nat-b", passes=True)]})
+    assert ask(status=shell(f"echo '{said}'"), settle_seconds="2.0")[1] == [1.0] * 2
+
+
 def test_a_finding_that_the_dry_run_clears_is_dropped(tmp_path: Any) -> None:
     said = json.dumps({"troubles": [trouble("drift", "nat-a", passes=False)]})
     line = f"if [ -e {tmp_path}/forgotten ]; then echo '{{}}'; else echo '{said}'; fi"
