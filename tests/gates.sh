@@ -20,9 +20,10 @@ CORES="2.18 2.19 2.20 2.21 2.22"
 # Tests that depend on ansible-core. Other sanity tests only read our files, and the agents do not use it, so those run once.
 UNITS_OF_CORE=tests/unit/plugins/
 SANITY_OF_CORE=(--test ansible-doc --test compile --test import --test runtime-metadata --test validate-modules)
-# Create, reapply and remove a cluster of each topology, and render the nodes' files.
+# Create, reapply and remove a cluster of each topology, render the nodes' files, and refuse a profile that would prompt.
 # The oldest ansible-core uses the `ansible` release with amazon.aws 11.3.0.
-USES_AMAZON=(tests/emulator/ansible/test_{lifecycle,services,control_node_settings}.py)
+USES_AMAZON=(tests/emulator/ansible/test_{lifecycle,services,control_node_settings}.py
+  tests/emulator/ansible/test_preflight.py::test_a_profile_that_wants_more_is_named)
 OLDEST_BUNDLE=14.0.0
 UNITS_OF_TARGET=(tests/unit/plugins/modules/ tests/unit/plugins/module_utils/)
 SANITY_TESTS=(tests/unit tests/sanity tests/config.yml)
