@@ -14,6 +14,6 @@
   ansible.builtin.import_tasks: "{{ role_path }}/tasks/configure/timers.yml"
 
 # Ansible prints every task that it skips, so a cluster that needs no optional step does not load them.
-# For each import in that file, ansible-core 2.18 renders the name again, without the node's variables. It needs the default for that.
+# default(false) is for ansible-core 2.18, which renders this file name again for each nested import_tasks, without the node's variables.
 - name: Select the cluster's steps
   ansible.builtin.include_tasks: "{{ 'configure/steady.yml' if __cluster_is_steady | default(false) else 'configure/all_steps.yml' }}"

@@ -21,7 +21,10 @@ NODES = dict.fromkeys(("nat-1a-a", "nat-1a-b"), ("evernat_hosts", "evernat_nat_1
 
 @pytest.fixture(autouse=True)
 def default_pattern_mismatch(monkeypatch: pytest.MonkeyPatch) -> None:
-    """ansible-test sets `error`, with which ansible-playbook itself refuses a host that the run has yet to add."""
+    """Restore Ansible's default for host_pattern_mismatch, which ansible-test sets to `error`.
+
+    With `error`, ansible-playbook refuses a limit that names a node missing from the inventory, before our code runs.
+    """
     monkeypatch.setattr("ansible.constants.HOST_PATTERN_MISMATCH", "warning")
 
 
