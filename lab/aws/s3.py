@@ -14,7 +14,7 @@ from urllib.parse import parse_qsl, unquote
 from xml.sax.saxutils import unescape
 
 from lab.aws.authentication import Denied
-from lab.aws.patching import replace
+from lab.aws.patching import add, replace
 from lab.aws.settings import ACCOUNT_ID
 from lab.aws.world import world
 
@@ -168,11 +168,13 @@ def apply() -> None:
     """Put this in moto's place: it heeds no conditions of a bucket's policy, and no tags of a new one."""
     global _put_bucket
     from moto.iam.access_control import PermissionResult
-    from moto.s3.models import FakeBucket
+    from moto.s3.models import FakeBucket, FakeKey
     from moto.s3.responses import S3Response
 
     replace(FakeBucket, "get_permission", lambda self, action, resource: PermissionResult.NEUTRAL)
     _put_bucket = replace(S3Response, "_bucket_response_put", put_bucket)
+    # To list versions, moto copies the content of each one in the bucket. With saved packages, that takes seconds.
+    add(FakeKey, "__deepcopy__", lambda self, memo: self)
 
 
 _put_bucket: Any = None

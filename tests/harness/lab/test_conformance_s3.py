@@ -146,6 +146,21 @@ def test_a_request_and_a_policy_can_require_the_buckets_owner(bucket: Bucket, mo
         bucket.role.get_object(**OBJECT)
 
 
+def test_each_listing_marks_the_current_version(bucket: Bucket) -> None:
+    """Source: reference, ListObjectVersions."""
+
+    def listed():
+        return [(each["Size"], each["IsLatest"]) for each in bucket.role.list_object_versions(Bucket=NAME)["Versions"]]
+
+    bucket.role.put_object(**OBJECT, Body=b"1")
+    assert listed() == [(1, True)]
+    second = bucket.role.put_object(**OBJECT, Body=b"22")
+    assert listed() == [(2, True), (1, False)]
+    bucket.role.delete_object(**OBJECT, VersionId=second["VersionId"])
+    assert listed() == [(1, True)]
+    assert bucket.role.get_object(**OBJECT)["Body"].read() == b"1"
+
+
 def test_a_public_object_arrives_unchanged(aws: Account, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     package = tmp_path / "agent.deb"
     package.write_bytes(b"!<arch>\n<a><b/></a>\x00\xff")
