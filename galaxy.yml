@@ -35,6 +35,7 @@ build_ignore:
   - .github
   - .gitignore
   - .importlinter
+  - .python-version
   - .ansible
   - .ansible-lint
   - "*.pytest_cache"

@@ -5,6 +5,7 @@
 # Dependency setup, sourced by the scripts in lab/ and tests/.
 #   bootstrap KIND        create a cached virtualenv in $VENV, with amazon.aws in $VENV/collections. REQUIREMENTS lists the kinds
 #                         ANSIBLE_BUNDLE, ANSIBLE_CORE: select a release other than the latest, in a separate virtualenv
+#                         PYTHON: select another interpreter than that of .python-version
 #   copy_collection TREE [PATH...]  copy the shipped files and each PATH into TREE as a collection, next to amazon.aws (after bootstrap)
 #   need_packages NAME... install missing Debian packages (as root), or report those that cannot be installed
 
@@ -17,7 +18,7 @@ fi
 export EVERNAT_ROOT EVERNAT_CACHE
 
 # PyPI has no package for amazon.aws alone, so it is extracted from the package `ansible`, which bundles it.
-ANSIBLE_BUNDLE=${ANSIBLE_BUNDLE:-15.0.0} # has amazon.aws 12.0.0
+ANSIBLE_BUNDLE=${ANSIBLE_BUNDLE:-15.1.0} # has amazon.aws 12.1.0
 ANSIBLE_CORE=${ANSIBLE_CORE:-} # an ansible-core series, such as 2.18; the newest that Python can run by default
 declare -gA REQUIREMENTS=([lab]=lab/requirements.txt [tests]=tests/requirements.txt [tools]=tests/requirements-tools.txt)
 
@@ -39,6 +40,15 @@ need_packages() {
 
 is_supported() { "$1" -S -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; }
 
+# Print the Python of .python-version if it is installed, and otherwise Debian's. With pyenv, python3 would fail without that version.
+default_python() {
+  local python
+  for python in "python$(<"$EVERNAT_ROOT/.python-version")" /usr/bin/python3; do
+    if is_supported "$python"; then echo "$python" && return; fi
+  done
+  echo python3
+}
+
 # make_once FOLDER WHAT COMMAND...: run the command that fills this cache directory, unless an earlier run has completed it.
 make_once() {
   local folder=$1 what=$2
@@ -53,8 +63,7 @@ make_once() {
 
 bootstrap() {
   local kind=$1 python=${PYTHON:-} list=$EVERNAT_ROOT/${REQUIREMENTS[$1]} key
-  # Prefer Debian's python3. It has optimizations that a version manager's build may lack, and compiles and parses JSON in a third less time.
-  [ -n "$python" ] || { is_supported /usr/bin/python3 && python=/usr/bin/python3; } || python=python3
+  [ -n "$python" ] || python=$(default_python)
   command -v "$python" >/dev/null || die "no python3 found. Python 3.11 or later is needed."
   is_supported "$python" || die "$("$python" -V) found, Python 3.11 or later is needed."
   mkdir -p "$EVERNAT_CACHE" || die "cannot create the cache directory $EVERNAT_CACHE. Set EVERNAT_CACHE to a writable directory."

@@ -59,7 +59,7 @@ put_get_pip() {
 # Add other installed Python versions to PATH. Exclude pyenv's shims, which exit with 127 for a version that is not selected.
 find_pythons() {
   local own=$1 version found path=$VENV/bin
-  for version in 3.11 3.12 3.13 3.14; do
+  for version in 3.11 3.12 3.13 3.14 3.15; do
     for found in "$own"/.pyenv/versions/"$version".*/bin /opt/python/"$version"*/bin; do
       if [ -x "$found/python$version" ]; then path=$path:$found; break; fi
     done
@@ -178,7 +178,7 @@ pythons_of() {
   case $1 in
     2.18 | 2.19) echo 3.13 3.12 3.11 ;;
     2.20 | 2.21) echo 3.14 3.13 3.12 ;;
-    *) echo 3.14 3.13 ;;
+    *) echo 3.15 3.14 3.13 ;;
   esac
 }
 
