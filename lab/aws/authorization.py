@@ -98,7 +98,7 @@ def role_policies(role_arn: str) -> list[dict[str, Any]]:
     iam = backends.iam(ACCOUNT_ID)
     role = iam.get_role(role_arn.rsplit("/", 1)[-1])
     documents = [iam.get_role_policy(role.name, name)[1] for name in iam.list_role_policies(role.name)]
-    attached, _ = iam.list_attached_role_policies(role.name)
+    attached = iam.list_attached_role_policies(role.name)
     for managed in attached:
         documents.append(next(version.document for version in managed.versions if version.is_default))
     return [json.loads(document) for document in documents]

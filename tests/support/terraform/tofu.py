@@ -25,8 +25,8 @@ from lab.aws.access import environment
 from lab.hosts.image import cache_root, locked
 
 PACKAGES = ("opentofu=1.11", "terraform-provider-aws=6.46")
-TFLINT, CHECKOV, TRIVY = "tflint=0.62", "checkov==3.4.5", "trivy=0.70"
-AWS_CLI = "awscli==1.42.30"
+TFLINT, CHECKOV, TRIVY = "tflint=0.62", "checkov==3.4.20", "trivy=0.70"
+AWS_CLI = "awscli==1.46.3"
 TERRAFORM = "terraform=1.5.7"
 MODULE_DIRECTORIES = ("agent", "meta", "playbooks", "plugins", "roles", "terraform")
 PROVIDER = "plugins/registry.terraform.io/hashicorp/aws/*/*/terraform-provider-aws*"
