@@ -915,6 +915,8 @@ releases:
         or dpkg's error, even if an unrelated apt source has failed too.
       - A message about a setting no longer grows with its value. ``provision_eni_ip_count=100000``
         gave a message of 5.5 MB.
+      - A network partition at the very end of a switchover no longer moves the Elastic
+        IP back if the EC2 API is slow.
       - A secret that is given as a list of one item is used as that item, and a blank
         item of any list is ignored.
       - A value that the resource agents refuse no longer reaches Pacemaker, where
@@ -969,6 +971,9 @@ releases:
       - The status says what ``crm_resource --move --node`` does. With ``--lifetime``,
         it names the node, and an expired preference no longer blocks a switchover.
       - The subject of an SNS message has at most 99 characters, as SNS requires.
+      - With Elastic IP failover, a node that has lost the address no longer repeats
+        an unanswered lease. With a slow EC2 API, that could prolong the downtime
+        by almost 30 s.
       - With Terraform, ``hand_over`` takes effect even if the instances refuse another
         setting of the same ``apply``.
       - With Terraform, the instances get the permission for a repair or for Session
@@ -1086,6 +1091,7 @@ releases:
     - imported_tasks.yml
     - inventory.yml
     - judge.yml
+    - lease.yml
     - nat64-checksum.yml
     - oldest_core.yml
     - output.yml
@@ -1115,4 +1121,4 @@ releases:
       - description: (internal) List the inventory hosts that stand for clusters
         name: clusters
         namespace: null
-    release_date: '2027-01-05'
+    release_date: '2027-01-08'

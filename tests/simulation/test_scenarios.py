@@ -61,6 +61,26 @@ def test_a_long_partition_does_not_prolong_the_lease():
     assert downtime(Fault("partition", seconds=FOREVER), Fault("crash", after=400)) < 14
 
 
+@pytest.mark.parametrize("write_seconds", [1.1, 3.0])
+def test_a_node_that_has_lost_the_address_stops_repeating_its_lease(write_seconds):
+    """The lease's first request is lost, and each repetition is replaced before EC2 answers it."""
+    lost = Fault("api", "a", 30, failure="no request", action="evernat:serves", once=True)
+    faults = lost, Fault("switchover"), Fault("crash", "b", after="AssociateAddress")
+    assert downtime(*faults, durations=(("CreateTags", write_seconds),)) < 30
+
+
+def test_an_active_node_keeps_repeating_its_lease():
+    lost = Fault("api", "a", 60, failure="no response", action="evernat:serves")
+    assert not downtime(lost, Fault("partition", seconds=60))
+
+
+@pytest.mark.parametrize("seconds", [half / 2 for half in range(14, 28)])
+def test_a_partition_at_the_end_of_a_switchover_moves_nothing_back(seconds):
+    faults = Fault("switchover"), Fault("partition", seconds=8, after=seconds)
+    world = World(Scenario(faults, effect_at=0.9, propagation=0.5, profile="adverse"))
+    assert world.services["a"].moves == 1, describe(world)
+
+
 def test_a_lone_node_restarts_without_ec2():
     outage = Fault("api", "a", FOREVER, failure="unreachable")
     assert downtime(Fault("crash", "b"), outage, Fault("kill agent", after=30)) < 2.5

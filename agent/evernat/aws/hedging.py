@@ -87,6 +87,7 @@ class HedgedEc2:
 
     ec2: the first connection. `connect` opens the others.
     refresh: returns the parameters for a repetition, given the seconds since the first attempt.
+    is_wanted: is asked before each repetition. False cancels the call.
     """
 
     def __init__(
@@ -96,6 +97,7 @@ class HedgedEc2:
         health: ApiHealth,
         delays: tuple[float, float] = HEDGE_SECONDS,
         refresh: Refresh = lambda parameters, _seconds: parameters,
+        is_wanted: Callable[[], bool] = lambda: True,
     ) -> None:
         self.region = ec2.region
         self.clock_error = 0.0  # as in Ec2
@@ -103,6 +105,7 @@ class HedgedEc2:
         self._connect = connect
         self._health = health
         self._refresh = refresh
+        self._is_wanted = is_wanted
         self._min_delay, self._max_delay = delays
 
     def ask(self, parameters: Mapping[str, str], timeout: float) -> Element:
@@ -144,9 +147,12 @@ class HedgedEc2:
         now, winner = first.sent_at, None
         end, delay = now + timeout, min(self._health.overdue_after(self._min_delay), self._max_delay)
         repeat_at = end if isinstance(parameters, Unhedged) else now + delay
-        problem = f"no answer from the EC2 endpoint within {timeout:.1f} s"
+        error = ApiError("Timeout", f"no answer from the EC2 endpoint within {timeout:.1f} s")
         while winner is None and now < end:
             if now >= repeat_at:
+                if not self._is_wanted():
+                    error = ApiError("Canceled", "the unanswered call is no longer needed")
+                    break
                 if latest is not first:
                     latest.abort()
                 latest = self._send(self._refresh(parameters, now - first.sent_at), end - now, finished)
@@ -156,13 +162,14 @@ class HedgedEc2:
                 winner = None if attempt.is_aborted else attempt
             before, now = now, time.monotonic()
             if now - before > PAUSED_SECONDS:
-                winner, problem = None, "this node was paused during the call, so the response may be out of date"
+                winner = None
+                error = ApiError("Timeout", "this node was paused during the call, so the response may be out of date")
                 break
         for attempt in (first, latest):
             if attempt is not winner:
                 attempt.abort()
         if winner is None:
-            raise ApiError("Timeout", problem)
+            raise error
         if winner is not first:
             self._health.record_error(is_lost=True)
         elif latest is not first and isinstance(first.outcome, Exception):

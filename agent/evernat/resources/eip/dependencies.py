@@ -43,8 +43,14 @@ class Dependencies(common_dependencies.Dependencies):
 
 
 def connect(
-    region: str, endpoint: str | None, allocation_id: str, health: ApiHealth, delays: tuple[float, float]
+    region: str,
+    endpoint: str | None,
+    allocation_id: str,
+    health: ApiHealth,
+    delays: tuple[float, float],
+    is_wanted: Callable[[], bool] = lambda: True,
 ) -> Client:
-    """Create a client for the Elastic IP on a new connection. hedging.py explains `health` and `delays`."""
+    """Create a client for the Elastic IP on a new connection. hedging.py explains the last three arguments."""
     open_connection = partial(session.ec2_client, region, endpoint, is_urgent=True)
-    return Client(HedgedEc2(open_connection(), open_connection, health, delays, claim_tags.postpone), allocation_id)
+    ec2 = HedgedEc2(open_connection(), open_connection, health, delays, claim_tags.postpone, is_wanted)
+    return Client(ec2, allocation_id)

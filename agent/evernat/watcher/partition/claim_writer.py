@@ -36,6 +36,7 @@ class ClaimWriter:
         self._claims: Queries[float] = Queries("claim", log)
         self._withdrawals: Queries[float] = Queries("claim", log)  # separate, so that no claim waits for one
         self._due = self._expires_at = self._quick_until = 0.0
+        self._is_canceled = False
 
     def tick(self, may_claim: bool, now: float) -> float | None:
         """Write or withdraw the claim if that is due. If EC2 has just accepted a claim, return when it was sent."""
@@ -46,18 +47,23 @@ class ClaimWriter:
             if now >= self._due:
                 self._due = now + (QUICK_RENEW_SECONDS if now < self._quick_until else RENEW_SECONDS)
                 self._expires_at = now + CLAIM_SECONDS
+                self._is_canceled = False
                 self._claims.begin(lambda: self._write(CLAIM_SECONDS, now), now)
         elif now < self._expires_at and now - contact.interrupted_at >= WITHDRAW_SECONDS:
             self._due = self._expires_at = 0.0
             self._withdrawals.begin(lambda: self._write(0.0, now), now)
         return sent_at
 
+    def cancel(self) -> None:
+        """Stop repeating an unanswered claim. Each repetition expires later, and would delay this node's failover."""
+        self._is_canceled = True
+
     def forget_claim(self) -> None:
         """Stop relying on the last claim, which the peer may have withdrawn while it was active."""
         self._due = 0.0
 
     def _write(self, seconds: float, sent_at: float) -> float:
-        self._witness.claim(seconds)
+        self._witness.claim(seconds, lambda: not self._is_canceled)
         return sent_at
 
     def _collect(self, now: float) -> float | None:

@@ -76,6 +76,7 @@ class Claims:
         self._reader: ClaimReader | None = None  # on a standby without contact
         self._reconciler: Reconciler | None = None  # on the active node
         self._is_first_round = True
+        self._was_peer_active = False
         self._is_peer_up: bool | None = None
         self._published: tuple[bool, bool] | None = None  # the values of these two flags
         self._situation = False, False  # whether the contact is lost, and whether both nodes are active
@@ -98,6 +99,9 @@ class Claims:
             self._ownership.confirm(now)
             self._set_holder(True)
         self._update_holder(here, answers, now)
+        if answers and not self._was_peer_active:
+            self._ownership.record_peer_start()
+        self._was_peer_active = answers
         self._publish_peer_up(here or answers, now)
         self._ownership.record_contact(self._contact, now)
         if self._contact.is_intact and not self._contact.was_paused:
@@ -108,7 +112,10 @@ class Claims:
             self._tick_standby(answers, now)
         self._guard.tick(now - self._peer_only_since >= HANDED_OVER_SECONDS, now)
         self._publish_unclaimed()
-        sent_at = self._writer.tick(self._may_claim(now), now)
+        may_claim = self._may_claim(now)
+        if self._ownership.is_lost or not (here or may_claim):
+            self._writer.cancel()
+        sent_at = self._writer.tick(may_claim, now)
         if sent_at is not None:
             self._ownership.record_claim(sent_at)
         self._is_first_round = False
@@ -235,7 +242,7 @@ class Claims:
             return self._ownership.is_latest and not self._contact.is_intact and self._is_starting()
         if self._ownership.is_lost:
             return False
-        if not self._unconfirmed or self._is_starting():
+        if not self._unconfirmed or self._ownership.is_certain(now) or self._is_starting():
             return True
         if now - self._in_contact_at >= LONG_PARTITION_SECONDS:
             return now < self._ownership.confirmed_until

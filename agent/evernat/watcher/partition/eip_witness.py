@@ -71,9 +71,13 @@ class Witness:
         """Require a write for the next confirmation of the Elastic IP. Never blocks."""
         self._confirmation.invalidate()
 
-    def claim(self, seconds: float) -> None:
-        """Claim the Elastic IP for `seconds`, to show the peer that this node is active. 0 withdraws the claim."""
-        self._connect(CLAIM_HEDGE_SECONDS if seconds else UNHEDGED_SECONDS).claim(_instance_id(), seconds)
+    def claim(self, seconds: float, is_wanted: Callable[[], bool] = lambda: True) -> None:
+        """Claim the Elastic IP for `seconds`, to show the peer that this node is active. 0 withdraws the claim.
+
+        An unanswered claim is repeated only while `is_wanted` returns True.
+        """
+        delays = CLAIM_HEDGE_SECONDS if seconds else UNHEDGED_SECONDS
+        self._connect(delays, is_wanted=is_wanted).claim(_instance_id(), seconds)
 
     def read_claim(self) -> ClaimReading:
         began, errors = time.monotonic(), self._health.errors
@@ -196,9 +200,14 @@ class Witness:
     def _is_in_maintenance(self) -> bool:
         return maintenance.is_on(self._settings.service.resource)
 
-    def _connect(self, delays: tuple[float, float] = HEDGE_SECONDS, health: ApiHealth | None = None) -> Client:
-        settings = self._settings
-        return connect(settings.region, settings.endpoint, str(settings.elastic_ip), health or self._health, delays)
+    def _connect(
+        self,
+        delays: tuple[float, float] = HEDGE_SECONDS,
+        health: ApiHealth | None = None,
+        is_wanted: Callable[[], bool] = lambda: True,
+    ) -> Client:
+        settings, health = self._settings, health or self._health
+        return connect(settings.region, settings.endpoint, str(settings.elastic_ip), health, delays, is_wanted)
 
 
 def _instance_id() -> str:

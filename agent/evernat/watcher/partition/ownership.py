@@ -28,17 +28,26 @@ class Ownership:
     def __init__(self) -> None:
         self.is_lost = self.is_latest = False
         self.confirmed_until = -math.inf
+        self._is_last_mover = False  # the peer has not become active since this node acquired the address
+
+    def is_certain(self, now: float) -> bool:
+        """Return whether the Elastic IP is here even if the peer has just been active, as a switchover's source is."""
+        return self._is_last_mover and now < self.confirmed_until
 
     def acquire(self, now: float) -> None:
         """Record that the resource agent has associated the Elastic IP with this node."""
         self.confirm(now)
-        self.is_latest = True
+        self.is_latest = self._is_last_mover = True
 
     def confirm(self, now: float) -> None:
         self.is_lost, self.confirmed_until = False, max(self.confirmed_until, now + DETECTION_SECONDS)
 
     def lose(self) -> None:
         self.is_lost, self.is_latest, self.confirmed_until = True, False, -math.inf
+        self._is_last_mover = False
+
+    def record_peer_start(self) -> None:
+        self._is_last_mover = False
 
     def record_claim(self, sent_at: float) -> None:
         if sent_at < self.confirmed_until:

@@ -54,6 +54,14 @@ def test_only_two_attempts_stay_open(hanging):
     assert (hanging.server.retire.called, opened[-1].server.retire.called) == (True, False)
 
 
+def test_a_call_that_is_no_longer_wanted_is_closed_instead_of_repeated(hanging):
+    connect = Mock()
+    ec2 = HedgedEc2(hanging, connect, ApiHealth(), DELAYS, is_wanted=lambda: False)
+    with pytest.raises(ApiError, match="Canceled"):
+        Client(ec2, "eipalloc-1").claim("i-1", 12)
+    assert (hanging.server.retire.called, connect.called) == (True, False)
+
+
 def test_a_canceled_request_is_not_sent_once_its_connection_opens():
     client = HttpClient("http://127.0.0.1:9", "the server")
     connection = Mock(is_reusable=lambda: False, connect=client.retire)

@@ -35,7 +35,7 @@ from evernat.watcher.partition.claims import Claims
 from evernat.watcher.partition.eip_witness import ClaimReading
 from evernat.watcher.partition.late_write_guard import RETURN_SECONDS
 from evernat.watcher.partition.queries import MAX_RETRY_SECONDS
-from evernat.watcher.partition.reconciler import DRIFT_PASS_SECONDS, MAX_PASS_SECONDS
+from evernat.watcher.partition.reconciler import DRIFT_PASS_SECONDS, MAX_PASS_SECONDS, Reconciler
 
 # Where ansible-test runs this, conftest.py makes the agents' library known.
 from tests.support.node.fixtures import Recorder
@@ -69,7 +69,7 @@ class World:
         while self._stalled:
             self._stalled.pop()()
 
-    def claim(self, seconds: float) -> None:
+    def claim(self, seconds: float, is_wanted) -> None:
         self.claimed.append(seconds)
         self._answer("claim")
 
@@ -284,6 +284,20 @@ def test_the_source_of_a_switchover_writes_no_claim_when_the_target_fails(world:
     assert world.claimed == []
     world.rounds(FIRST_QUERY_SECONDS + 0.3, here=False)
     assert not world.claims.is_claimed()
+
+
+@pytest.mark.parametrize(("is_source_now", "claimed"), [(False, [CLAIM_SECONDS]), (True, [])])
+def test_the_target_of_a_switchover_claims_without_a_check_until_it_is_a_source(
+    world: World, monkeypatch: pytest.MonkeyPatch, is_source_now: bool, claimed: list[float]
+) -> None:
+    world.rounds(5, here=False, answers=True, host_answers=True)
+    world.rounds(5, here=True, answers=True, host_answers=True)
+    if is_source_now:
+        world.rounds(60, here=True, host_answers=True)
+        world.rounds(1, here=True, answers=True, host_answers=True)
+    monkeypatch.setattr(Reconciler, "tick", lambda *_arguments: None)  # no check ends from now on
+    world.rounds(FIRST_QUERY_SECONDS - 0.2, here=True)
+    assert world.claimed == claimed
 
 
 def test_an_elastic_ip_that_returned_unnoticed_is_claimed_before_the_peer_checks(world: World) -> None:
