@@ -19,14 +19,14 @@ FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "zipcache")
 _compile = zipimport._compile_source  # type: ignore[attr-defined]
 
 
-def compile_source(pathname: str, source: bytes) -> CodeType:
-    """What zipimport does with a module's source; SyntaxError, as from there."""
+def compile_source(pathname: str, source: bytes, *module: str) -> CodeType:
+    """Compile a module's source as zipimport does. From Python 3.15 on, it also passes the module's name."""
     path = os.path.join(FOLDER, _imp.source_hash(0, source).hex())
     try:
         with open(path, "rb") as file:
             code: CodeType = marshal.load(file)
     except (OSError, EOFError, ValueError, TypeError):
-        code = _compile(pathname, source)
+        code = _compile(pathname, source, *module)
         _keep(path, marshal.dumps(code))
     else:
         _imp._fix_co_filename(code, pathname)  # type: ignore[attr-defined]
