@@ -1055,7 +1055,7 @@ releases:
       - site - ``provision_tags`` also reach existing resources, except the instances'
         primary ENIs. A value that you changed in AWS is set back. No tag is removed,
         and no IAM permission is new.
-      release_summary: Released on 2027-01-05. Read the required actions before you
+      release_summary: Released on 2027-01-08. Read the required actions before you
         upgrade. Your DROP and REJECT rules in FORWARD start to apply to the clients,
         and so do some variables in the nodes' groups to the IAM role. Several inputs
         that had no effect or did harm are refused, and the deprecated modules and
