@@ -54,7 +54,7 @@ def settings_of(host: str) -> Any:
 
 
 def witness_on(host: str, ec2: Any, monkeypatch: pytest.MonkeyPatch) -> Witness:
-    def connect(*_delays: Any) -> Client:
+    def connect(*_delays: Any, **_options: Any) -> Client:
         monkeypatch.setattr(eip_witness, "_instance_id", lambda: host)
         return Client(ec2, EIP)
 
