@@ -7,7 +7,7 @@
 # tests/gates.sh sanity   ansible-test sanity, on every available Python
 # tests/gates.sh units    ansible-test units; with --subset ci, only the tests of modules and module_utils
 # tests/gates.sh cores    version-dependent sanity and unit tests, and playbooks against the emulator, for the oldest and the newest supported
-#                         ansible-core; with --subset all, for each one; with --subset ci, only the snapshots, for the newest
+#                         ansible-core; with --subset all, for each one; with --subset ci, only the snapshots, for the newest or Debian's
 #
 # ansible-test and ansible-lint require the path ansible_collections/NAMESPACE/NAME, so they run on a copy of the shipped files
 # (plus the unit tests for ansible-test), next to amazon.aws. Each gate has its own HOME, which caches ansible-test's virtualenvs.
@@ -17,6 +17,8 @@ cd "$(dirname "$0")/.."
 
 # Starts at the minimum version in meta/runtime.yml.
 CORES="2.18 2.19 2.20 2.21 2.22"
+# The version that Debian 13 packages. It runs on the Python of both Debian releases.
+DEBIAN_CORE=2.19
 # Tests that depend on ansible-core. Other sanity tests only read our files, and the agents do not use it, so those run once.
 UNITS_OF_CORE=tests/unit/plugins/
 SANITY_OF_CORE=(--test ansible-doc --test compile --test import --test runtime-metadata --test validate-modules)
@@ -146,11 +148,19 @@ gate_docs() {
   check galaxy-importer import_to_galaxy
 }
 
+ansible_test_sanity() { put_get_pip && "$VENV/bin/ansible-test" sanity --color no "$@"; }
+
+python_for_debian_core() { python_for "$DEBIAN_CORE" || die "ansible-core $DEBIAN_CORE needs one of these Python versions: $(pythons_of "$DEBIAN_CORE")."; }
+
+# pylint gets Debian's ansible-core, because 2.22 installs an unreleased version of one of its dependencies from GitHub.
 gate_sanity() {
+  local python
   find_pythons "$HOME"
   make_tree "${SANITY_TESTS[@]}"
-  put_get_pip
-  "$VENV/bin/ansible-test" sanity --color no
+  check sanity ansible_test_sanity --skip-test pylint
+  python=$(python_for_debian_core)
+  ANSIBLE_CORE=$DEBIAN_CORE PYTHON=$python bootstrap tests
+  check pylint ansible_test_sanity --test pylint
 }
 
 # ansible_test_units PYTHON PATH...: run the unit tests, and fail unless each phase of the paths has run tests.
@@ -193,10 +203,15 @@ python_for() {
   return 1
 }
 
-# The snapshots' helpers use ansible-core's internals. Debian 12's Python is too old for the newest, which Debian 13's selects.
+snapshots_with_debian_core() {
+  local python
+  python=$(find_pythons "$HOME" && python_for_debian_core)
+  ANSIBLE_CORE=$DEBIAN_CORE PYTHON=$python tests/run snapshots
+}
+
+# Debian 12's Python is too old for the newest ansible-core.
 snapshots_with_newest_core() {
   local newest=${CORES##* } version python
-  [ "$newest" != "$(own_core)" ] || { echo "the suite snapshots runs with ansible-core $newest" && return; }
   version=$(pythons_of "$newest" | awk '{ print $NF }')
   if ! python=$(find_pythons "$HOME" && python_for "$newest"); then
     command -v micromamba >/dev/null || die "ansible-core $newest needs Python $version or later. Install it, or micromamba."
@@ -206,10 +221,13 @@ snapshots_with_newest_core() {
   ANSIBLE_CORE=$newest PYTHON=$python tests/run snapshots
 }
 
+# The snapshots' helpers use ansible-core's internals, so they also run with a version that the suite `snapshots` does not use.
+snapshots_with_other_core() { if [ "$(own_core)" = "${CORES##* }" ]; then snapshots_with_debian_core; else snapshots_with_newest_core; fi; }
+
 # Each version has its own virtualenv. The oldest also uses the oldest amazon.aws that galaxy.yml allows.
 gate_cores() {
   local line python own missing=()
-  [ "$subset" != ci ] || { snapshots_with_newest_core; return; }
+  [ "$subset" != ci ] || { snapshots_with_other_core; return; }
   own=$(own_core)
   find_pythons "$HOME"
   make_tree "${UNIT_TESTS[@]}"
@@ -222,7 +240,7 @@ gate_cores() {
       [ "$line" != "${CORES%% *}" ] || ANSIBLE_BUNDLE=$OLDEST_BUNDLE
       ANSIBLE_CORE=$line PYTHON=$python bootstrap tests
       ln -sfn "$VENV/collections/ansible_collections/amazon" "$tree/ansible_collections/amazon"
-      put_get_pip && ansible-test sanity --color no "${SANITY_OF_CORE[@]}" &&
+      ansible_test_sanity "${SANITY_OF_CORE[@]}" &&
         ansible_test_units "$(this_python)" "$UNITS_OF_CORE" &&
         cd "$EVERNAT_ROOT" && "$VENV/bin/python" -m pytest -q -p no:cacheprovider "${USES_AMAZON[@]}"
     ) || return
