@@ -15,6 +15,7 @@ from tests.support.e2e.migrating_vpc import AWS_SECONDS, GATEWAY_SECONDS, Vpc, a
 pytestmark = pytest.mark.timeout(3600)
 WAIT_SECONDS = 600.0
 POLL_SECONDS = 2.0  # of the playbooks, while they wait for a gateway
+STALE_SECONDS = 5.0  # longer than the AWS CLI takes to start, so a read that follows a change at once misses it
 
 
 def assert_outage(seen: list[migration.Observation], addresses: list[str]) -> None:
@@ -34,11 +35,12 @@ def test_from_three_gateways_and_back() -> None:
     with vpc_on_lab("gateways3", zones=3) as vpc:
         original = [vpc.add_gateway(zone, [table]) for zone, table in enumerate(vpc.tables)]
         first, second, last = original
-        for step, before, after in (
-            ("gateways-cover", original, [last] * 3),
-            ("gateways-switch", [last] * 3, [first, second, first]),
-            ("gateways-last", [first, second, first], original),
+        for step, stale_seconds, before, after in (
+            ("gateways-cover", STALE_SECONDS, original, [last] * 3),
+            ("gateways-switch", 0.0, [last] * 3, [first, second, first]),
+            ("gateways-last", 0.0, [first, second, first], original),
         ):
+            vpc.lab.aws.settings.stale_reads = stale_seconds
             for each, old, new in zip(vpc.follow(step, quota=6), before, after, strict=True):
                 assert_cutover([each], *dict.fromkeys((old, new)))
         leave(vpc, original, quota=6)
