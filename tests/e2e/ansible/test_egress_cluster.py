@@ -212,7 +212,7 @@ def test_the_life_cycle_under_traffic(cluster: Cluster) -> None:
             revoked.open(10)
 
             egress["allow"].remove(revoked_name)
-            egress["allow"].append("https://B.files.example./path")
+            egress["allow"].append("https://B.files.example./")
             cluster.apply(egress)
             assert revoked.finish() == {RESET: 20}
             assert cluster.fetch(revoked_name, added_name) == [REFUSED, REACHED]
