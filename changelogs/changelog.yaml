@@ -928,9 +928,9 @@ releases:
         the cluster's tags.
       - Errors about ``cluster_nodes``, ``cluster_eni_ip``, ``cluster_subnet_cidr``,
         ``cluster_services`` and ``router_services`` name the setting.
-      - In the manual's migration from several NAT gateways, the first step waits
-        for EC2 to report the new routes. It could refuse to delete the gateways,
-        and list a table that it had just changed.
+      - In the manual's migration from several NAT gateways, the first step pauses
+        for 10 s before it checks the routes. Without the pause, it could refuse to
+        delete the gateways because of a route that it had just changed.
       - NAT64 no longer loses one UDP reply in 65,535, whose checksum TAYGA computed
         as 0.
       - On Debian 13, a refused SSH key is no longer blamed on the security group.
