@@ -19,6 +19,7 @@ import sys
 import time
 from collections import deque
 from collections.abc import Iterable, Mapping
+from pathlib import Path
 
 from lab.child import Child, module_in
 from lab.vpc import namespaces
@@ -159,7 +160,13 @@ def _open(protocol: int) -> socket.socket:
     return opened
 
 
+def _raise_priority() -> None:
+    """With autogroups, a nice value counts only within a session, and the relay has its own. See sched(7)."""
+    with contextlib.suppress(PermissionError, FileNotFoundError):
+        os.setpriority(os.PRIO_PROCESS, 0, NICE)
+        Path("/proc/self/autogroup").write_text(str(NICE))
+
+
 if __name__ == "__main__":
-    with contextlib.suppress(PermissionError):
-        os.nice(NICE)
+    _raise_priority()
     relay(float(sys.argv[1]))

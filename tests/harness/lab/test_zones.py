@@ -11,6 +11,7 @@ import socket
 import statistics
 from collections.abc import Iterator
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
@@ -148,6 +149,15 @@ def test_a_settable_latency() -> None:
         near, far = made.add_client("subnet-private", CLIENT), made.add_client("subnet-private-b", FAR, "far")
         assert 0.04 <= round_trip(near, FAR) < 0.1
         assert 0.04 <= round_trip(far, CLIENT) < 0.1
+
+
+def test_the_relay_has_a_higher_priority_than_other_sessions(fabric: Fabric) -> None:
+    """A starved relay cuts the AZs off from each other."""
+    (relay,) = output(fabric.operator_netns, "ip", "netns", "pids", fabric.vpc_netns).split()
+    assert os.getpriority(os.PRIO_PROCESS, int(relay)) == latency.NICE
+    autogroup = Path(f"/proc/{relay}/autogroup")
+    if autogroup.exists():
+        assert autogroup.read_text().endswith(f" nice {latency.NICE}\n")
 
 
 def test_big_segments_arrive_whole(fabric: Fabric) -> None:
