@@ -117,13 +117,14 @@ class Services:
     def play(self, fault: Callable[[], object], zones: Sequence[Zone] = ()) -> Mapping[str, Seen]:
         """Run the default traffic of these AZs' clients, or of all, through a fault. See `observe`."""
         names = [client for zone in zones or self.lab.account.zones for client in zone.clients]
-        return self.observe(fault, names, TrafficSettings())
+        return self.observe(fault, dict.fromkeys(names, TrafficSettings()))
 
-    def observe(self, fault: Callable[[], object], names: Sequence[str], load: TrafficSettings) -> Mapping[str, Seen]:
-        """Run traffic from these clients through a fault, until all have NAT again. Raises TrafficError."""
+    def observe(self, fault: Callable[[], object], loads: Mapping[str, TrafficSettings]) -> Mapping[str, Seen]:
+        """Run each client's traffic through a fault, until all have NAT again. Raises TrafficError."""
+        names = list(loads)
         with contextlib.ExitStack() as stack:
             traffics = {}
-            for name in names:
+            for name, load in loads.items():
                 record = self.lab.state / f"{name}-{time.monotonic_ns()}.jsonl"
                 settings = replace(load, serve=load.serve and name == names[0])
                 traffics[name] = stack.enter_context(Traffic(self.lab.fabric, record, name, settings))

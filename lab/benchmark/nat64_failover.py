@@ -60,7 +60,7 @@ def measure(cluster: Cluster, rounds: int) -> Iterator[Run]:
         for fault, inject in ((POWER_CUT, cluster.power_cut), (SWITCHOVER, cluster.switchover)):
             for family, client in clients:
                 cluster.restore()
-                yield Run(cluster.topology, fault, family, cluster.observe(inject, [client], LOAD)[client])
+                yield Run(cluster.topology, fault, family, cluster.observe(inject, {client: LOAD})[client])
         clients.reverse()
 
 

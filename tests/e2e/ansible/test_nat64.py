@@ -67,7 +67,7 @@ def ipv4_connections(cluster: Cluster) -> Iterator[Traffic]:
 
 def assert_connections_survive(cluster: Cluster, action: Callable[[], object], lossless: tuple[str, ...]) -> None:
     """Run an action under the traffic of both clients. Those in `lossless` must not lose a packet."""
-    seen = cluster.observe(action, BOTH, replace(LOAD, serve=False))
+    seen = cluster.observe(action, dict.fromkeys(BOTH, replace(LOAD, serve=False)))
     assert all(each.has_all_connections() for each in seen.values()), seen
     assert not set(harmed(seen)) & set(lossless), seen
 
@@ -76,7 +76,8 @@ def apply(cluster: Cluster, clients: tuple[str, ...], **variables: Any) -> None:
     """Run `site` with changed variables. The clients must not lose a packet, and the active node must stay."""
     active = cluster.active
     cluster.pair.set_variables(variables)
-    assert harmed(cluster.observe(lambda: cluster.pair.playbook("site"), clients, replace(LOAD, serve=False))) == {}
+    loads = dict.fromkeys(clients, replace(LOAD, serve=False))
+    assert harmed(cluster.observe(lambda: cluster.pair.playbook("site"), loads)) == {}
     assert cluster.active == active
 
 

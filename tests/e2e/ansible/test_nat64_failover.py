@@ -14,11 +14,15 @@ from lab.lab import QUICK_DELAYS, LabSettings
 from lab.topologies import ELASTIC_IP, ENI, MULTI_AZ, Cluster, deploy
 from lab.vpc import dns64
 from lab.vpc.rules import EVERYWHERE
+from lab.vpc.traffic import TrafficSettings
 from tests.support.e2e.names import lab_name
 
 # The routes move later than the Elastic IP, so the clients' packets also take the tunnel.
 DELAYS = replace(QUICK_DELAYS, association=1.0, route=2.0)
-FLOWS = 101  # 100 TCP connections and the UDP exchange
+# Only the NAT64 client that moves has 100 connections. With 100 for each client, a lab that shares two cores starves the
+# servers, and all clients see an outage even without a fault.
+HEAVY, LIGHT = replace(LOAD, bulk_rate=2.0), TrafficSettings(bulk_rate=2.0)
+HEAVY_FLOWS, LIGHT_FLOWS = 101, 22  # the TCP connections and the UDP exchange
 
 
 @pytest.fixture(scope="module", params=[ELASTIC_IP, ENI, MULTI_AZ])
@@ -34,11 +38,12 @@ def test_100_connections_survive(cluster: Cluster, fault: str) -> None:
     cluster.restore()
     standby, (ipv4, ipv6) = cluster.standby, cluster.zone.clients
     others = [zone.ipv6.client for zone in cluster.lab.account.zones[1:]]
-    seen = cluster.observe(getattr(cluster, fault), [ipv4, ipv6, *others], replace(LOAD, bulk_rate=2.0))
+    seen = cluster.observe(getattr(cluster, fault), {ipv6: HEAVY, **dict.fromkeys([ipv4, *others], LIGHT)})
     print(cluster.topology, fault, seen)
     assert cluster.active == standby
     assert cluster.routes()[dns64.PREFIX] == cluster.routes()[EVERYWHERE]
-    assert {(each.flows_survived, len(each.addresses)) for each in seen.values()} == {(FLOWS, 1)}
+    assert (seen[ipv6].flows_survived, seen[ipv4].flows_survived) == (HEAVY_FLOWS, LIGHT_FLOWS)
+    assert all(each.has_all_connections() for each in seen.values())
     assert seen[ipv6].addresses == seen[ipv4].addresses
     for client in others:
         assert seen[client].is_unharmed()
