@@ -19,8 +19,8 @@ from tests.support.e2e.names import lab_name
 
 # The routes move later than the Elastic IP, so the clients' packets also take the tunnel.
 DELAYS = replace(QUICK_DELAYS, association=1.0, route=2.0)
-# Only the NAT64 client that moves has 100 connections. With 100 for each client, a lab that shares two cores starves the
-# servers, and all clients see an outage even without a fault.
+# Only the NAT64 client that moves has 100 connections. With 100 for each client, a lab that shares two cores starves
+# the servers, and all clients see an outage even without a fault.
 HEAVY, LIGHT = replace(LOAD, bulk_rate=2.0), TrafficSettings(bulk_rate=2.0)
 HEAVY_FLOWS, LIGHT_FLOWS = 101, 22  # the TCP connections and the UDP exchange
 
