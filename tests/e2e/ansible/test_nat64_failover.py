@@ -22,7 +22,7 @@ DELAYS = replace(QUICK_DELAYS, association=1.0, route=2.0)
 # Only the NAT64 client that moves has 100 connections. With 100 for each client, a lab that shares two cores starves
 # the servers, and all clients see an outage even without a fault.
 HEAVY, LIGHT = replace(LOAD, bulk_rate=2.0), TrafficSettings(bulk_rate=2.0)
-HEAVY_FLOWS, LIGHT_FLOWS = 101, 22  # the TCP connections and the UDP exchange
+FLOWS = {HEAVY: 101, LIGHT: 22}  # the TCP connections and the UDP exchange
 
 
 @pytest.fixture(scope="module", params=[ELASTIC_IP, ENI, MULTI_AZ])
@@ -38,12 +38,14 @@ def test_100_connections_survive(cluster: Cluster, fault: str) -> None:
     cluster.restore()
     standby, (ipv4, ipv6) = cluster.standby, cluster.zone.clients
     others = [zone.ipv6.client for zone in cluster.lab.account.zones[1:]]
-    seen = cluster.observe(getattr(cluster, fault), {ipv6: HEAVY, **dict.fromkeys([ipv4, *others], LIGHT)})
+    loads = {ipv6: HEAVY} | dict.fromkeys([ipv4, *others], LIGHT)
+    seen = cluster.observe(getattr(cluster, fault), loads)
     print(cluster.topology, fault, seen)
     assert cluster.active == standby
     assert cluster.routes()[dns64.PREFIX] == cluster.routes()[EVERYWHERE]
-    assert (seen[ipv6].flows_survived, seen[ipv4].flows_survived) == (HEAVY_FLOWS, LIGHT_FLOWS)
-    assert all(each.has_all_connections() for each in seen.values())
+    for client, load in loads.items():
+        assert seen[client].flows_survived == FLOWS[load]
+        assert seen[client].has_all_connections()
     assert seen[ipv6].addresses == seen[ipv4].addresses
     for client in others:
         assert seen[client].is_unharmed()
