@@ -11,11 +11,13 @@ import subprocess
 import sys
 import time
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from types import TracebackType
 
 from lab import ROOT
 
 END_SECONDS = 5.0
+PRIORITY_NICE = -10
 
 
 class ChildError(Exception):
@@ -62,6 +64,13 @@ class Child:
     def status(self) -> int | None:
         """Its exit status; None while it runs."""
         return self._process.poll()
+
+    def prioritize(self) -> None:
+        """Raise its CPU priority above that of the hosts. On AWS, it would not share their CPUs."""
+        with contextlib.suppress(PermissionError, FileNotFoundError):
+            os.setpriority(os.PRIO_PROCESS, self._process.pid, PRIORITY_NICE)
+            # With autogroups, a nice value counts only within a session, and the child has its own. See sched(7).
+            Path(f"/proc/{self._process.pid}/autogroup").write_text(str(PRIORITY_NICE))
 
     def say(self, line: str) -> None:
         """Write a line to its standard input. Raises BrokenPipeError if it has ended."""

@@ -19,7 +19,6 @@ import sys
 import time
 from collections import deque
 from collections.abc import Iterable, Mapping
-from pathlib import Path
 
 from lab.child import Child, module_in
 from lab.vpc import namespaces
@@ -29,7 +28,6 @@ DEFAULT_SECONDS = 0.0005
 MARK = 90
 ENTRY, EXIT = "zones", "zones-end"  # the link to the relay
 START_SECONDS = 30.0
-NICE = -10  # it has to be on time when the hosts are busy
 ETH_P_ALL, PACKET_OUTGOING = 0x0003, 4
 SOL_PACKET, PACKET_VNET_HDR = 263, 15  # linux/if_packet.h
 VNET_HEADER = 10  # bytes before each frame
@@ -100,6 +98,7 @@ class ZoneLatency:
         lines = [f"link add {ENTRY} type veth peer name {EXIT}", f"link set {ENTRY} up", f"link set {EXIT} up"]
         namespaces.ip(self._router, lines)
         relay = Child(module_in(self._router, "lab.vpc.latency", str(self._seconds)))
+        relay.prioritize()  # a starved relay cuts the AZs off from each other
         relay.line(START_SECONDS)
         return relay
 
@@ -160,13 +159,5 @@ def _open(protocol: int) -> socket.socket:
     return opened
 
 
-def _raise_priority() -> None:
-    """With autogroups, a nice value counts only within a session, and the relay has its own. See sched(7)."""
-    with contextlib.suppress(PermissionError, FileNotFoundError):
-        os.setpriority(os.PRIO_PROCESS, 0, NICE)
-        Path("/proc/self/autogroup").write_text(str(NICE))
-
-
 if __name__ == "__main__":
-    _raise_priority()
     relay(float(sys.argv[1]))

@@ -169,6 +169,7 @@ class Traffic:
     def _start_servers(self, deadline: float) -> None:
         rate = f"--bulk-rate={self._settings.bulk_rate}"
         server = self._spawn(self._fabric.internet_netns, f"{PROGRAMS}.server", rate, *SERVER_ADDRESSES)
+        server.prioritize()  # probes that wait in its socket count as an outage of every client
         try:
             server.line(deadline - time.monotonic())  # "ready"
         except ChildError as error:

@@ -32,7 +32,7 @@ from plugins.module_utils._traffic.protocol import BLOCK_BYTES, content, recover
 from plugins.module_utils._traffic.record import Outage, Probe, Record, from_moment, outages, parse, read, summarise
 from plugins.module_utils._traffic.waiting import has_recovered, is_established
 from tests.support.lab.traffic_in_memory import Network, Socket
-from tests.support.lab.vpc_helpers import ELASTIC, FLOATING_INTERFACE, become_nat, with_pair
+from tests.support.lab.vpc_helpers import ELASTIC, FLOATING_INTERFACE, assert_prioritized, become_nat, with_pair
 
 NAME = f"traffictest{os.getpid()}"
 
@@ -401,6 +401,13 @@ def test_calm_traffic_loses_nothing_and_costs_little(fabric: Fabric, tmp_path: P
     assert record.cpu_seconds is not None
     assert record.cpu_seconds / seconds < 0.5  # 0.05 on an idle machine
     assert namespaces.processes([fabric.namespace("client"), fabric.internet_netns]) == []
+
+
+@pytest.mark.root
+def test_the_servers_have_a_higher_priority_than_other_sessions(fabric: Fabric, tmp_path: Path) -> None:
+    with Traffic(fabric, tmp_path / "record.jsonl") as traffic:
+        traffic.start(seconds_from_now(30))
+        assert_prioritized(fabric.internet_netns)
 
 
 @pytest.mark.root

@@ -11,7 +11,6 @@ import socket
 import statistics
 from collections.abc import Iterator
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -26,6 +25,7 @@ from tests.support.lab.vpc_helpers import (
     VPC,
     Echo,
     ask,
+    assert_prioritized,
     is_silent,
     output,
     serve_once,
@@ -152,12 +152,7 @@ def test_a_settable_latency() -> None:
 
 
 def test_the_relay_has_a_higher_priority_than_other_sessions(fabric: Fabric) -> None:
-    """A starved relay cuts the AZs off from each other."""
-    (relay,) = output(fabric.operator_netns, "ip", "netns", "pids", fabric.vpc_netns).split()
-    assert os.getpriority(os.PRIO_PROCESS, int(relay)) == latency.NICE
-    autogroup = Path(f"/proc/{relay}/autogroup")
-    if autogroup.exists():
-        assert autogroup.read_text().endswith(f" nice {latency.NICE}\n")
+    assert_prioritized(fabric.vpc_netns)
 
 
 def test_big_segments_arrive_whole(fabric: Fabric) -> None:

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import fcntl
+import os
 import socket
 import struct
 import subprocess
@@ -13,8 +14,10 @@ import time
 from array import array
 from collections.abc import Callable
 from contextlib import suppress
+from pathlib import Path
 
 from lab import netns
+from lab.child import PRIORITY_NICE
 from lab.vpc import namespaces
 from lab.vpc.fabric import Fabric
 from lab.vpc.network import Ingress, Interface, Network, Route, RouteTable, SecurityGroup, Subnet
@@ -250,3 +253,12 @@ def output(namespace: str, *argv: str) -> str:
     """Run a command in the namespace and return its output, ignoring the exit status."""
     command = ["ip", "netns", "exec", namespace, *argv]
     return subprocess.run(command, capture_output=True, text=True, timeout=20, check=False).stdout
+
+
+def assert_prioritized(namespace: str) -> None:
+    """Assert that the only process in the namespace has a raised priority, also against other sessions."""
+    (pid,) = subprocess.check_output(["ip", "netns", "pids", namespace], text=True).split()
+    assert os.getpriority(os.PRIO_PROCESS, int(pid)) == PRIORITY_NICE
+    autogroup = Path(f"/proc/{pid}/autogroup")
+    if autogroup.exists():
+        assert autogroup.read_text().endswith(f" nice {PRIORITY_NICE}\n")
