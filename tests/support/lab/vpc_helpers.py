@@ -257,8 +257,8 @@ def output(namespace: str, *argv: str) -> str:
 
 def assert_prioritized(namespace: str) -> None:
     """Assert that the only process in the namespace has a raised priority, also against other sessions."""
-    (pid,) = subprocess.check_output(["ip", "netns", "pids", namespace], text=True).split()
-    assert os.getpriority(os.PRIO_PROCESS, int(pid)) == PRIORITY_NICE
+    (pid,) = namespaces.processes([namespace])
+    assert os.getpriority(os.PRIO_PROCESS, pid) == PRIORITY_NICE
     autogroup = Path(f"/proc/{pid}/autogroup")
     if autogroup.exists():
         assert autogroup.read_text().endswith(f" nice {PRIORITY_NICE}\n")
