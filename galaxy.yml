@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 namespace: evernat
 name: aws
-version: 0.8.0
+version: 0.9.0
 readme: README.md
 authors:
   - evernat.aws contributors

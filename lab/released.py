@@ -15,7 +15,7 @@ from lab.vpc.fabric import OPERATOR_ADDRESS
 # The oldest comes first.
 RELEASES = (
     "6c69a0c", "a869bf4", "3215b85", "3a49e224", "4feba8cc", "62b59f99", "660631d7", "0a3eb19e", "231d6ad4", "b7f770dd",
-    "04dfcc98",
+    "04dfcc98", "9af6290c",
 )  # fmt: skip
 WITH_SERVICES = {
     "a869bf4": 2,
@@ -28,10 +28,11 @@ WITH_SERVICES = {
     "231d6ad4": 2,
     "b7f770dd": 2,
     "04dfcc98": 2,
+    "9af6290c": 2,
 }  # which build pairs with a host per zone, too, and in how many zones at most
 # The releases that accept `provision_failover: elastic_ip` in one AZ.
-WITH_SINGLE_AZ_ELASTIC_IP = ("4feba8cc", "62b59f99", "660631d7", "0a3eb19e", "231d6ad4", "b7f770dd", "04dfcc98")
-WITH_NAT64 = ("62b59f99", "660631d7", "0a3eb19e", "231d6ad4", "b7f770dd", "04dfcc98")
+WITH_SINGLE_AZ_ELASTIC_IP = ("4feba8cc", "62b59f99", "660631d7", "0a3eb19e", "231d6ad4", "b7f770dd", "04dfcc98", "9af6290c")
+WITH_NAT64 = ("62b59f99", "660631d7", "0a3eb19e", "231d6ad4", "b7f770dd", "04dfcc98", "9af6290c")
 
 
 class NoHistory(Exception):

@@ -2,4 +2,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The program that runs on the NAT instances. See agent/README.md for its layers."""
 
-__version__ = "0.8.0"  # must match galaxy.yml
+__version__ = "0.9.0"  # must match galaxy.yml

@@ -11,8 +11,8 @@ from tests.support.e2e import unattended
 from tests.support.e2e.names import lab_name
 from tests.support.terraform.cluster import Clients, cluster_on_lab
 
-RELEASE = "04dfcc98"
-VERSION = "0.7.3"
+RELEASE = "9af6290c"
+VERSION = "0.8.0"
 
 
 def assert_rolled_back(pair):

@@ -15,7 +15,7 @@ from tests.support.e2e.names import lab_name
 from tests.support.e2e.released_cluster import build
 
 
-@pytest.mark.parametrize("release", ["660631d7", "0a3eb19e", "231d6ad4", "b7f770dd", "04dfcc98"])
+@pytest.mark.parametrize("release", ["660631d7", "0a3eb19e", "231d6ad4", "b7f770dd", "04dfcc98", "9af6290c"])
 def test_the_upgrade_loses_no_packet_and_keeps_the_last_result(tmp_path, release):
     with Lab(LabSettings(name=lab_name(f"window{release[:4]}"), delays=QUICK_DELAYS)) as lab:
         lab.aws.settings.unseen = ("instance-profile",)

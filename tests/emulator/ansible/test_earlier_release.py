@@ -74,6 +74,7 @@ def test_only_what_is_meant_is_changed(sites: tuple[Site, Site], release: str, h
         "231d6ad4": [],
         "b7f770dd": [],
         "04dfcc98": [],
+        "9af6290c": [],
     }
     assert sorted(new.writes(mark)) == meant[release]
     mark = new.aws.calls.mark()
