@@ -222,7 +222,7 @@ def _between_holders(seen: Snapshot, pair: Cluster, what: str, now: float) -> st
         return f"{step.host} {'is taking over' if step.task == 'start' else 'is releasing'} {what}{since}"
     if seen.is_served_elsewhere:
         return f"the other node, which Pacemaker cannot reach, is active for {what}"
-    return f"no node is active for {what}"
+    return f"no node is {'known to be ' if seen.is_peer_unknown else ''}active for {what}"
 
 
 def _roles(snapshots: Sequence[Snapshot], name: str) -> str:

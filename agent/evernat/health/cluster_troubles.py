@@ -37,13 +37,29 @@ def _preference(pair: Cluster, name: str) -> Trouble:
     return Trouble("by-hand", name, f"{name} is preferred by crm_resource, which {effect}")
 
 
+def _no_quorum(snapshot: Snapshot) -> Trouble:
+    message = "this node booted alone, and waits for the other one, which may be active"
+    if not snapshot.is_peer_unknown:
+        return Trouble("no-quorum", "", message)
+    remedy = f"start the other node if it is stopped; or {fixes.FIX_EC2_ERROR}"
+    return Trouble("no-quorum", "", f"{message}: {snapshot.peer_error}", remedy)
+
+
+def _awaits_fencing(name: str, snapshot: Snapshot) -> Trouble:
+    message = f"{name} is waiting to be fenced"
+    remedy = f"wait until {name} is stopped; if EC2 refuses that, turn off its stop protection in the EC2 console"
+    if snapshot.fencing_error:
+        message += f", and its state is unknown, because {snapshot.fencing_error}"
+        remedy = fixes.FIX_EC2_ERROR
+    if snapshot.is_served_elsewhere:
+        remedy = ALLOW_PEER_TRAFFIC.format(**remedies.port_names(snapshot))
+    return Trouble("fencing", name, message, remedy, f"{snapshot.service.what} does not move until then")
+
+
 def find(pair: Cluster, snapshot: Snapshot) -> Iterator[Trouble]:
     what = pair.service.what
     if not pair.holder and not snapshot.is_served_elsewhere and not _is_still_here(pair, snapshot):
-        if pair.is_quorate:
-            yield Trouble(UNSERVED, "", f"no node is active for {what}")
-        else:
-            yield Trouble("no-quorum", "", "this node booted alone, and waits for the other one, which may be active")
+        yield Trouble(UNSERVED, "", snapshot.outage_text) if pair.is_quorate else _no_quorum(snapshot)
     if pair.is_maintained:
         message = f"Pacemaker does not manage {what}" if pair.is_unmanaged else "Pacemaker is in maintenance mode"
         yield Trouble(
@@ -61,10 +77,7 @@ def find(pair: Cluster, snapshot: Snapshot) -> Iterator[Trouble]:
         why = next((host.failed for host in pair.hosts.values() if host.failed.startswith(f"{name} ")), "")
         message = f"the fence device {name} does not run{f', because of {why}' if why else ''}"
         yield Trouble("fencing", "", message, harm="a lost node might not be fenced")
-    for name in pair.fencing:
-        ends = f"wait until {name} is stopped; if EC2 refuses that, turn off its stop protection in the EC2 console"
-        remedy = ALLOW_PEER_TRAFFIC.format(**remedies.port_names(snapshot)) if snapshot.is_served_elsewhere else ends
-        yield Trouble("fencing", name, f"{name} is waiting to be fenced", remedy, f"{what} does not move until then")
+    yield from (_awaits_fencing(name, snapshot) for name in pair.fencing)
     yield from _unguarded(pair, snapshot.at)
     for host in pair.hosts.values():
         yield from _node_troubles(host, pair, snapshot)

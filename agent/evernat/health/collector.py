@@ -12,6 +12,7 @@ import contextlib
 import json
 import time
 
+from _evernat_core.api import ApiError
 from evernat.egress import condition
 from evernat.events import diagnosis
 from evernat.health import needs_restart, peers, replacements, saved_config, translator_state
@@ -30,6 +31,7 @@ from evernat.state import (
     managed,
     moves,
     patching,
+    peer_errors,
     port_failures,
     restarts,
     session_manager,
@@ -142,7 +144,13 @@ def _read_replacements(snapshots: Sequence[Snapshot], machines: dict[str, dict[s
     losses = {name: replacements.losses(replacements.membership_events(name), first.at - first.uptime) for name in away}
     ids = {name: machines[name]["instance_id"] for name in away if machines.get(name, {}).get("instance_id")}
     region = first.cluster.parameters.get("region") if first.cluster else None
-    states = replacements.lifecycle(ids, region) if ids and region else None
+    states = None
+    scaling_error = ""
+    if ids and region:
+        try:
+            states = replacements.lifecycle(ids, region)
+        except ApiError as error:
+            scaling_error = one_line(f"autoscaling:DescribeAutoScalingInstances failed: {error}")
     in_standby = {
         name: group for name, (state, group) in (states or {}).items() if state in replacements.STANDBY_STATES
     }
@@ -151,6 +159,7 @@ def _read_replacements(snapshots: Sequence[Snapshot], machines: dict[str, dict[s
         snapshot.gone = {name: times[-1] for name, times in losses.items() if times}
         snapshot.flapping = {name: times[0] for name, times in losses.items() if len(times) > 1}
         snapshot.in_standby = in_standby
+        snapshot.scaling_error = scaling_error
         snapshot.partitioned = [name for name in snapshot.partitioned if name not in replaced]
 
 
@@ -183,6 +192,8 @@ def _take(service: Service, results: Mapping[str, tuple[int, str]], is_root: boo
             snapshot.unfit = findings.read(service_id, findings.UNREADY)
             snapshot.not_forwarding = findings.read(service_id, findings.NOT_FORWARDING)
             snapshot.ec2 = findings.read(service_id, findings.EC2_ERROR)
+            snapshot.peer_error = peer_errors.read(service_id)
+            snapshot.fencing_error = peer_errors.read(peer_errors.FENCING)
             snapshot.metadata = findings.read(service_id, findings.METADATA)
             snapshot.clock = findings.read(service_id, findings.CLOCK_SKEW)
             snapshot.rights = findings.read(service_id, findings.PERMISSIONS)

@@ -36,6 +36,10 @@ SET_WINDOW = "set cluster_maintenance_window in the input settings, then run ter
 TOP_HINT = "evernat top --by connections shows which clients use it"
 FEWER_CONNECTIONS = "reuse connections, or add egress IPs; evernat top --by connections lists the clients"
 LOWER_RATE = "reuse connections, or choose a larger instance type: see docs/planning.md#connection-rate"
+FIX_EC2_ERROR = (
+    "fix that error, and this node retries by itself: for UnauthorizedOperation, allow the call in the instances'"
+    " IAM role; for a timeout, let this node reach EC2 without the NAT"
+)
 IF_ISOLATED = "if you isolated a client subnet on purpose"
 IF_KEYS_DIFFER = "if /etc/corosync/authkey differs between the nodes"
 

@@ -132,6 +132,7 @@ def find(snapshot: Snapshot) -> Iterator[Trouble]:
     lesser = [text for text in snapshot.drift if text not in cuts and not detours.is_bypass(text)]
     fix_by_kind = {
         CUT_OFF: remedies.remedy_in_aws(cuts, snapshot.tool),
+        "ec2": fixes.FIX_EC2_ERROR if snapshot.is_peer_unknown else "",
         "drift": fixes.ALLOW_IN_AWS if all(map(reports.needs_manual_fix, lesser)) else "",
     }
     for kind, texts in (

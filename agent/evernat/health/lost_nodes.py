@@ -56,6 +56,8 @@ def _awaiting_replacement(name: str, snapshot: Snapshot) -> Trouble:
     since = f"{name} has been gone since {_timestamp(snapshot.gone[name])}"
     if snapshot.at - snapshot.gone[name] >= REPLACING_SECONDS:
         message = f"{since}, and AWS has not replaced it with an instance that joins"
+        if snapshot.scaling_error:
+            message += f". Its state is unknown, because {snapshot.scaling_error}"
         remedy = f"start {name} if it was stopped manually; if it is running, see {CLUSTER_LOGS} there;"
         remedy += f" otherwise {activities}, which shows the cause{fixes.OTHER_KEY[snapshot.tool]}"
         return Trouble("host-lost", name, message, remedy)
@@ -63,7 +65,10 @@ def _awaiting_replacement(name: str, snapshot: Snapshot) -> Trouble:
         message = f"{name} has left the cluster repeatedly since {_timestamp(snapshot.flapping[name])}"
         return _transient(name, message, f"see {CLUSTER_LOGS} on {name}; if AWS keeps replacing it, {activities}")
     remedy = f"wait: a replacement takes a few minutes. Investigate after {REPLACING_SECONDS / 60:.0f} minutes"
-    message = f"{since}. AWS is replacing it, unless it was stopped manually or a network partition hides it"
+    if snapshot.scaling_error:
+        message = f"{since}. It is unknown whether AWS replaces it, because {snapshot.scaling_error}"
+    else:
+        message = f"{since}. AWS is replacing it, unless it was stopped manually or a network partition hides it"
     trouble = _transient(name, message, remedy)
     trouble.level = INFO
     return trouble

@@ -27,13 +27,13 @@ NODE_CAUSES = ("host-standby", "by-hand", "ec2", "failed", "watcher", "unready",
 
 
 def explain(trouble: Trouble, pair: Cluster, ready: Sequence[str], known: Collection[Trouble]) -> None:
-    """Set the message and fix of `trouble`, the problem that reports the outage.
+    """Complete the message and set the fix of `trouble`, the problem that reports the outage.
 
     pair: the cluster's state. Its `service` is the ENI or Elastic IP that has no active node.
     ready: the nodes that could take over.
     known: all other problems.
     """
-    summary = f"no node is active for {pair.service.what}"
+    summary = trouble.message
     starting = pair.step.host if pair.step and pair.step.task == "start" else ""
     blocking = [each for each in known if each.host in pair.hosts and pair.hosts[each.host].failed_stop]
     cause = _first(CLUSTER_CAUSES, known, pair) or _first(("failed",), blocking, pair)

@@ -74,9 +74,8 @@ def losses(events: Sequence[tuple[float, str]], booted: float) -> list[float]:
     return times if joined is None else []
 
 
-def lifecycle(instance_ids: Mapping[str, str], region: str) -> dict[str, tuple[str, str]] | None:
-    """Return the lifecycle state and the group of each node that Auto Scaling lists. None if AWS does not answer."""
-    from _evernat_core.api import ApiError
+def lifecycle(instance_ids: Mapping[str, str], region: str) -> dict[str, tuple[str, str]]:
+    """Return the lifecycle state and the group of each node that Auto Scaling lists. Raises ApiError."""
     from evernat.aws import session
     from evernat.aws.http_client import call_with_timeout
 
@@ -84,10 +83,7 @@ def lifecycle(instance_ids: Mapping[str, str], region: str) -> dict[str, tuple[s
     query = {f"InstanceIds.member.{place}": each for place, each in enumerate(names, 1)}
     query["Action"] = "DescribeAutoScalingInstances"
     client = session.service_client("autoscaling", region)
-    try:
-        response = call_with_timeout(AWS_SECONDS, "Auto Scaling", lambda: client.ask(query, AWS_SECONDS))
-    except ApiError:
-        return None
+    response = call_with_timeout(AWS_SECONDS, "Auto Scaling", lambda: client.ask(query, AWS_SECONDS))
     return {
         name: (member.findtext("{*}LifecycleState", ""), member.findtext("{*}AutoScalingGroupName", ""))
         for member in response.iterfind(".//{*}AutoScalingInstances/{*}member")

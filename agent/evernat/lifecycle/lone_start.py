@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import time
 
-from _evernat_core.api import ApiError
 from evernat.kernel import netconfig
 from evernat.kernel.netlink import Netlink
 from evernat.pacemaker import cluster
@@ -19,8 +18,9 @@ from evernat.pacemaker.ocf import Failure
 from evernat.pacemaker.saved_cib import CIB_FILE, EMPTY_CRM_MON_XML
 from evernat.util.log import Log
 from evernat.util.process import failure_reason, run
+from evernat.util.repeats import Repeats
 from evernat.watcher.partition import eni_witness
-from evernat.watcher.partition.eni_witness import ATTACHED_HERE, PEER_IMPAIRED, PEER_STOPPED, UNATTACHED
+from evernat.watcher.partition.eni_witness import ATTACHED_HERE, PEER_IMPAIRED, PEER_STOPPED, UNATTACHED, Observation
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -33,6 +33,7 @@ POLL_SECONDS, EC2_POLL_SECONDS = 1.0, 10.0  # poll intervals before and after JO
 COMMAND_SECONDS = 5.0  # timeout for corosync-cmapctl
 READ_WAIT_FOR_ALL = ["corosync-cmapctl", "-g", "runtime.votequorum.wait_for_all_status"]
 CANCEL_WAIT_FOR_ALL = ["corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1"]
+SAFE_STATES = (UNATTACHED, ATTACHED_HERE, PEER_STOPPED, PEER_IMPAIRED)  # in an unknown state, the peer may be active
 
 
 def main() -> int:
@@ -42,37 +43,36 @@ def main() -> int:
     if settings is None:  # a new node without a configured resource
         return 0
     observe = eni_witness.connect(settings, settings.interface_id)
-    began, last_problem = time.monotonic(), ""
+    began = time.monotonic()
+    repeats = Repeats()
+
+    def log_wait(cause: str, text: str) -> None:
+        if repeats.should_log(cause, time.monotonic()):
+            log("warning", action="alone", reason=f"waiting for the peer: {text}")
+
     while _is_waiting_for_peer():
         is_late = time.monotonic() - began >= JOIN_SECONDS
-        start_reason, problem = evaluate(lambda: _is_here(settings.mac_address), observe if is_late else None)
-        if start_reason:
+        seen = locate(lambda: _is_here(settings.mac_address), observe if is_late else None)
+        if seen is not None and seen.who in SAFE_STATES:
             result = run(CANCEL_WAIT_FOR_ALL, COMMAND_SECONDS)
             if result.returncode == 0:
-                log("notice", action="alone", reason=f"starting without the peer: {start_reason}")
+                log("notice", action="alone", reason=f"starting without the peer: {seen.text}")
                 return 0
-            problem = failure_reason(result)
-        if problem and problem != last_problem:
-            log("warning", action="alone", reason=f"waiting for the peer: {problem}")
-            last_problem = problem
+            log_wait(failure_reason(result), failure_reason(result))
+        elif seen is not None:
+            log_wait(seen.cause, seen.text)
         time.sleep(EC2_POLL_SECONDS if is_late else POLL_SECONDS)
     return 0
 
 
-def evaluate(is_here: Callable[[], bool], observe: Callable[[], eni_witness.Observation] | None) -> tuple[str, str]:
-    """Return (why this node may start alone, why it may not). One is empty, or both if it is too early to decide.
+def locate(is_here: Callable[[], bool], observe: Callable[[], Observation] | None) -> Observation | None:
+    """Return the state of the floating ENI, or None if it is too early to decide.
 
     observe: reads the ENI's holder from EC2; None while the peer still has time to join.
     """
     if is_here():
-        return ATTACHED_HERE, ""
-    if observe is None:
-        return "", ""
-    try:
-        who = observe().who
-    except (ApiError, Failure) as error:
-        return "", f"could not read the floating ENI's attachment from EC2: {error}"
-    return (who, "") if who in (UNATTACHED, ATTACHED_HERE, PEER_STOPPED, PEER_IMPAIRED) else ("", who)
+        return Observation(ATTACHED_HERE)
+    return None if observe is None else observe()
 
 
 def _is_waiting_for_peer() -> bool:

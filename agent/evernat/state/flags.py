@@ -24,6 +24,7 @@ REPAIRS_ROUTES = "repairs-routes"  # `repair_drift` includes routes
 # See resources/eip/last_known.py.
 ASSOCIATIONS, ROUTES, UNROUTED, SKIPPED, STUCK = "associations", "routes", "unrouted", "skipped", "stuck"
 BYPASSED = "bypassed"
+PEER_ERROR = "peer-error"  # see peer_errors.py, which also uses it for a floating ENI
 # See resources/eip/late_writes.py. Content: the monotonic time until which the write may arrive.
 LATE_ASSOCIATION = "late-association"
 

@@ -27,7 +27,7 @@ from evernat.resources.eip.confirmation import Confirmation
 from evernat.resources.eip.dependencies import connect
 from evernat.resources.eip.last_known import LastKnown
 from evernat.resources.eip.routes import DEFAULT_ROUTE_CIDR, NAT64_PREFIX, Route
-from evernat.state import cutover, nat64
+from evernat.state import cutover, nat64, peer_errors
 from evernat.util import parallel
 
 if TYPE_CHECKING:
@@ -80,12 +80,19 @@ class Witness:
         self._connect(delays, is_wanted=is_wanted).claim(_instance_id(), seconds)
 
     def read_claim(self) -> ClaimReading:
+        """Read the peer's claim, and store an error for the status."""
         began, errors = time.monotonic(), self._health.errors
         if began - self._routes_read_at >= ROUTES_VALID_SECONDS:
             self._routes_read_at = began
             threading.Thread(target=self._refresh_routes, daemon=True).start()
-        client, instance_id = self._connect(), _instance_id()
-        seen = _describe_consistent(client, instance_id)
+        try:
+            client = self._connect()
+            instance_id = _instance_id()
+            seen = _describe_consistent(client, instance_id)
+        except ApiError as error:
+            peer_errors.record(self._settings.service_id, f"the peer's lease could not be read from EC2: {error}")
+            raise
+        peer_errors.record(self._settings.service_id, "")
         then = client.now() - (time.monotonic() - began)
         return ClaimReading(seen.claimed_for(instance_id, self._peer_ip, then), self._health.errors > errors)
 

@@ -13,7 +13,15 @@ from __future__ import annotations
 import time
 
 from evernat.util.background import Background
-from evernat.watcher.partition.eni_witness import PEER_IMPAIRED, PEER_RUNNING, PEER_STOPPED, UNATTACHED
+from evernat.util.repeats import Repeats
+from evernat.watcher.partition.eni_witness import (
+    PEER_IMPAIRED,
+    PEER_RUNNING,
+    PEER_STOPPED,
+    PEER_UNKNOWN,
+    UNATTACHED,
+    UNKNOWN,
+)
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -32,6 +40,7 @@ FAST_POLL_SECONDS, SLOW_POLL_SECONDS = 1.0, 10.0  # time between EC2 queries
 FAST_PHASE_SECONDS = 10.0  # poll fast for this long after losing the ENI, and also while it is detached
 JOINED_SECONDS = 3.0  # this long after losing the ENI, Corosync's membership shows whether the peer is reachable
 ATTACH_MARGIN_SECONDS = 3.0  # tolerance for the attachment time, which EC2 reports in whole seconds
+PEER_MAY_BE_ACTIVE = (PEER_RUNNING, PEER_IMPAIRED, PEER_UNKNOWN)
 
 
 class HoldOff:
@@ -66,6 +75,7 @@ class HoldOff:
         self._lost_at = self._until = self._due = 0.0
         self._free_since: float | None = None
         self._warned = False
+        self._errors = Repeats()
 
     def tick(self, here: bool, answers: bool) -> bool:
         """Record one round of probes and return whether this node must leave the ENI with the unreachable peer."""
@@ -95,6 +105,7 @@ class HoldOff:
         self._until = now + min(MAX_HOLD_OFF_SECONDS, MIN_HOLD_OFF_SECONDS * 2 ** (self._losses - 1))
         self._free_since, self._background = None, Background()
         self._warned = False
+        self._errors = Repeats()
 
     def _end_partition(self) -> None:
         """End the hold-off and reset its backoff, so that unanswered probes indicate a failure again."""
@@ -115,6 +126,12 @@ class HoldOff:
             return False
 
     def _handle_observation(self, seen: Observation, now: float) -> None:
+        if seen.error is None:
+            self._errors.end()
+        elif self._errors.should_log(seen.cause, now):
+            self._log("warning", action="unheard", reason=seen.text)
+        if seen.who == UNKNOWN:
+            return
         self._free_since = (self._free_since or now) if seen.who == UNATTACHED else None
         if self._free_since is not None:
             self._due = min(self._due, now + FAST_POLL_SECONDS)
@@ -123,7 +140,7 @@ class HoldOff:
         elif self._may_be_dead(seen):
             self._until = 0.0
             self._log("notice", action="unheard", reason=seen.who)
-        elif seen.who in (PEER_RUNNING, PEER_IMPAIRED) and not self._warned and now - self._lost_at >= JOINED_SECONDS:
+        elif seen.who in PEER_MAY_BE_ACTIVE and not self._warned and now - self._lost_at >= JOINED_SECONDS:
             self._warned = True
             self._log("warning", action="unheard", reason="the peer has taken the floating ENI and is unreachable")
 
@@ -132,9 +149,9 @@ class HoldOff:
 
         A failed status check counts only for the first loss, because both nodes may fail it during an AWS incident. An
         attachment from well before the loss was noticed means that this node was paused, and so has no evidence that
-        the peer was already unreachable when it took the ENI.
+        the peer was already unreachable when it took the ENI, whatever its state is now.
         """
         if seen.who == PEER_STOPPED or (seen.who == PEER_IMPAIRED and self._losses == 1):
             return True
         is_old = seen.since is not None and seen.since < self._lost_at - ATTACH_MARGIN_SECONDS
-        return is_old and seen.who == PEER_RUNNING and not self._resumed
+        return is_old and seen.who in (PEER_RUNNING, PEER_UNKNOWN) and not self._resumed

@@ -86,7 +86,6 @@ def test_only_a_recent_loss_awaits_replacement(lost: Any, history: str, in_ccm: 
         ("Standby", "site", "warning", "if it is terminated, run ansible-playbook evernat.aws.site"),
         ("EnteringStandby", "terraform", "warning", "--auto-scaling-group-name group-b --desired-capacity 1"),
         ("Terminating", "site", "info", "wait"),
-        ("", "site", "info", "wait"),
     ],
 )
 def test_an_instance_in_standby_is_not_replaced(
@@ -96,6 +95,15 @@ def test_an_instance_in_standby_is_not_replaced(
     problem = lost("lost 20", state=state)
     assert (problem.level, problem.passes, "AWS is replacing it" in problem.text) == (level, True, level == "info")
     assert fix in problem.remedy
+
+
+@pytest.mark.parametrize(("history", "level"), [("lost 20", "info"), ("lost 700", "warning")])
+def test_a_state_that_auto_scaling_does_not_report_is_unknown(lost: Any, history: str, level: str) -> None:
+    problem = lost(history, state="")
+    assert problem.level == level
+    assert "unknown" in problem.text
+    assert "autoscaling:DescribeAutoScalingInstances failed: AccessDenied" in problem.text
+    assert "AWS is replacing it" not in problem.text
 
 
 @pytest.mark.parametrize(("state", "is_partition"), [("InService", True), ("", True), ("Terminating:Wait", False)])

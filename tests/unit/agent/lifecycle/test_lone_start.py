@@ -12,48 +12,22 @@ from xml.etree import ElementTree
 
 import pytest
 
-from _evernat_core.api import ApiError
 from evernat.kernel.netlink import Link, Netlink
 from evernat.lifecycle import lone_start
-from evernat.pacemaker.ocf import Failure
 from evernat.watcher.partition.eni_witness import (
     ATTACHED_HERE,
     PEER_IMPAIRED,
     PEER_RUNNING,
     PEER_STOPPED,
+    PEER_UNKNOWN,
     UNATTACHED,
+    UNKNOWN,
     Observation,
 )
 from tests.support.node.fixtures import Recorder
 from tests.support.node.recorded import RECORDED
 
 CIB = RECORDED / "cib.xml"
-
-
-@pytest.mark.parametrize(
-    ("who", "may_serve"),
-    [(UNATTACHED, True), (ATTACHED_HERE, True), (PEER_STOPPED, True), (PEER_IMPAIRED, True), (PEER_RUNNING, False)],
-)
-def test_ec2_decides_whether_the_node_may_become_active(who: str, may_serve: bool) -> None:
-    assert lone_start.evaluate(lambda: False, lambda: Observation(who)) == ((who, "") if may_serve else ("", who))
-
-
-def test_it_may_at_once_if_the_interface_is_here() -> None:
-    assert lone_start.evaluate(lambda: True, None) == (ATTACHED_HERE, "")
-
-
-def test_the_other_host_is_given_the_time_to_boot() -> None:
-    assert lone_start.evaluate(lambda: False, None) == ("", "")
-
-
-@pytest.mark.parametrize("error", [ApiError("Unreachable", "no answer"), Failure("no answer")])
-def test_without_ec2_it_waits(error: Exception) -> None:
-    def ask() -> Observation:
-        raise error
-
-    found, problem = lone_start.evaluate(lambda: False, ask)
-    assert not found
-    assert "no answer" in problem
 
 
 class Machine:
@@ -93,6 +67,19 @@ class Machine:
 @pytest.fixture
 def machine(monkeypatch: pytest.MonkeyPatch) -> Machine:
     return Machine(monkeypatch)
+
+
+@pytest.mark.parametrize("who", [UNATTACHED, ATTACHED_HERE, PEER_STOPPED, PEER_IMPAIRED])
+def test_it_starts_once_the_peer_had_its_time_if_ec2_shows_that_to_be_safe(machine: Machine, who: str) -> None:
+    machine.who = who
+    assert (lone_start.main(), machine.cancelled_at) == (0, lone_start.JOIN_SECONDS)
+    assert who in machine.log.last()["reason"]
+
+
+@pytest.mark.parametrize("who", [PEER_UNKNOWN, UNKNOWN])
+def test_without_ec2_it_waits(machine: Machine, who: str) -> None:
+    machine.who = who
+    assert (lone_start.main(), machine.cancelled_at) == (0, 0)
 
 
 def test_a_host_that_has_the_interface_serves_at_once(machine: Machine) -> None:

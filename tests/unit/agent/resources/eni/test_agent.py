@@ -1188,7 +1188,7 @@ def test_ec2_provides_the_time_of_the_attachment(
 def test_ec2_is_asked_about_a_holder_that_is_switched_off_too(
     bench: Callable[..., Bench], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """It lists only instances that run unless it is told otherwise, and one that is not listed counts as running."""
+    """It lists only instances that run unless it is told otherwise, and one that is not listed has an unknown state."""
     made = bench(PEER)
     ec2: Any = made.ec2
     ec2.ask = Mock(return_value=ElementTree.fromstring("<r><instanceState><name>stopped</name></instanceState></r>"))

@@ -19,6 +19,7 @@ from evernat.watcher.partition.eni_witness import (
     PEER_IMPAIRED,
     PEER_RUNNING,
     PEER_STOPPED,
+    PEER_UNKNOWN,
     UNATTACHED,
     Observation,
 )
@@ -156,6 +157,11 @@ def test_an_inconclusive_response_ends_no_hold_off(sees: Any) -> None:
     assert Rig(sees, age=8.0).rounds(5)
 
 
+def test_a_paused_node_has_no_hold_off_whatever_the_state_of_its_peer() -> None:
+    assert not Rig(PEER_UNKNOWN, age=60.0).rounds(1)
+    assert Rig(PEER_UNKNOWN).rounds(60)
+
+
 def test_an_attachment_of_unknown_age_ends_nothing() -> None:
     rig = Rig()
     rig.unheard._ask_ec2 = lambda: Observation(PEER_RUNNING)
@@ -240,7 +246,7 @@ class FakeEc2:
         (OURS_ID, "running", ATTACHED_HERE),
         (OTHERS_ID, "running", PEER_RUNNING),
         (OTHERS_ID, "stopped", PEER_STOPPED),
-        (OTHERS_ID, ApiError(UNAUTHORIZED_CODE, "not authorized"), PEER_RUNNING),
+        (OTHERS_ID, ApiError(UNAUTHORIZED_CODE, "not authorized"), PEER_UNKNOWN),
     ],
 )
 def test_the_holder_of_the_eni(holder: str, status: Any, who: str) -> None:
