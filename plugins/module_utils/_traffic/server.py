@@ -9,7 +9,7 @@ TCP 19   pushes a few bytes 10 times a second
 TCP 20   an endless bulk download at a set rate
 TCP 80   HTTP: returns the client's address and port, and closes
 
-Prints `ready`, and runs until standard input is closed. PRIVATE to the collection.
+Prints `ready`, and runs until standard input is closed, or for --seconds. PRIVATE to the collection.
 """
 
 from __future__ import annotations
@@ -26,24 +26,42 @@ from .protocol import BULK_PORT, DOWNLOAD_PORT, ECHO_PORT, HTTP_PORT, content, w
 PUSH_INTERVAL_SECONDS = 0.1
 BULK_INTERVAL_SECONDS = 0.02
 BULK_RATE = 20.0  # Mbit/s; low, as the NAT nodes may share this CPU
-MAX_RUN_SECONDS = 4 * 3600.0
+RUN_SECONDS = 4 * 3600.0
 MAX_BUFFER_BYTES = 65536  # unsent data per client
 # The default holds about 250 probes. If this process stalls, the overflow would count as downtime of the NAT.
 UDP_BUFFER_BYTES = 4 << 20
 SO_RCVBUFFORCE = 33  # like SO_RCVBUF, but root may exceed net.core.rmem_max
+MAX_PROBE_BYTES = 65535
+# Five seconds of the probes of eight clients, which wait only two for a reply. A flood must leave time for TCP.
+MAX_BATCH_PROBES = 4096
 
 
 class UdpEcho(asyncio.DatagramProtocol):
+    """Answers all waiting probes at once. asyncio reads one in each turn of its loop, and falls behind under load."""
+
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.DatagramTransport, transport)
-        receiver = transport.get_extra_info("socket")
+        self._receiver: socket.socket = transport.get_extra_info("socket").dup()
         try:
-            receiver.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, UDP_BUFFER_BYTES)
+            self._receiver.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, UDP_BUFFER_BYTES)
         except PermissionError:
-            receiver.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, UDP_BUFFER_BYTES)
+            self._receiver.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, UDP_BUFFER_BYTES)
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self._receiver.close()
 
     def datagram_received(self, data: bytes, addr: tuple[str, int]) -> None:
-        self._transport.sendto(data + f"{addr[0]}:{addr[1]}".encode(), addr)
+        self._answer(data, addr)
+        for _ in range(MAX_BATCH_PROBES):
+            try:
+                probe, peer = self._receiver.recvfrom(MAX_PROBE_BYTES)
+            except BlockingIOError:
+                return
+            self._answer(probe, peer)
+
+    def _answer(self, probe: bytes, peer: tuple[str, int]) -> None:
+        """Send the reply. The transport queues it if the socket is full, and drops it after any other error."""
+        self._transport.sendto(probe + f"{peer[0]}:{peer[1]}".encode(), peer)
 
 
 class Stream(asyncio.Protocol):
@@ -116,7 +134,7 @@ class Bulk(Stream):
             await asyncio.sleep(BULK_INTERVAL_SECONDS)
 
 
-async def serve(addresses: list[str], bulk_rate: float) -> None:
+async def serve(addresses: list[str], bulk_rate: float, seconds: float = RUN_SECONDS) -> None:
     loop = asyncio.get_running_loop()
     for address in addresses:
         # One socket per address: a reply must come from the address that was queried.
@@ -131,7 +149,7 @@ async def serve(addresses: list[str], bulk_rate: float) -> None:
     pushing = [asyncio.create_task(Download.push()), asyncio.create_task(Bulk.push(bulk_rate))]
     sys.stdout.write("ready\n")
     sys.stdout.flush()
-    await wait_for_end_of_input(MAX_RUN_SECONDS)
+    await wait_for_end_of_input(seconds)
     for task in pushing:
         task.cancel()
 
@@ -140,5 +158,6 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("addresses", nargs="+")
     parser.add_argument("--bulk-rate", type=float, default=BULK_RATE, help="Mbit/s; default: %(default)s")
+    parser.add_argument("--seconds", type=float, default=RUN_SECONDS, help="exit after this time")
     options = parser.parse_args()
-    asyncio.run(serve(options.addresses, options.bulk_rate))
+    asyncio.run(serve(options.addresses, options.bulk_rate, options.seconds))

@@ -35,6 +35,7 @@ from tests.support.lab.traffic_in_memory import Network, Socket
 from tests.support.lab.vpc_helpers import ELASTIC, FLOATING_INTERFACE, assert_prioritized, become_nat, with_pair
 
 NAME = f"traffictest{os.getpid()}"
+MAX_DATAGRAM_BYTES = 65507
 
 
 # --- the record -------------------------------------------------------------------------------------------------------
@@ -508,6 +509,50 @@ def test_a_stalled_server_drops_no_probe() -> None:
             return queued
 
     assert asyncio.run(count_queued()) == probes
+
+
+def answer_waiting_probes(count: int, fails: int = -1) -> list[int]:
+    """Return how many probes the server has answered after each turn of its loop. It cannot answer probe `fails`."""
+
+    async def count_replies() -> list[int]:
+        loop = asyncio.get_running_loop()
+        transport, _echo = await loop.create_datagram_endpoint(server.UdpEcho, local_addr=("127.0.0.1", 0))
+        with closing(transport), socket.socket(type=socket.SOCK_DGRAM) as sender:
+            for number in range(count):
+                size = MAX_DATAGRAM_BYTES if number == fails else 8  # the reply is longer, so its send fails
+                sender.sendto(bytes(size), transport.get_extra_info("sockname"))
+            totals = []
+            replies = 0
+            for _turn in range(count + 1):
+                await asyncio.sleep(0)
+                while select.select([sender], [], [], 0)[0]:
+                    sender.recv(64)
+                    replies += 1
+                totals.append(replies)
+            return [total for total in dict.fromkeys(totals) if total]
+
+    return asyncio.run(count_replies())
+
+
+def test_the_server_answers_all_waiting_probes_in_one_turn() -> None:
+    assert answer_waiting_probes(50) == [50]
+
+
+def test_a_failed_reply_does_not_end_the_batch() -> None:
+    assert answer_waiting_probes(50, fails=10) == [49]
+
+
+def test_a_flood_of_probes_leaves_turns_for_the_tcp_flows(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(server, "MAX_BATCH_PROBES", 19)  # after the one that asyncio has read
+    assert answer_waiting_probes(50) == [20, 40, 50]
+
+
+def test_the_server_runs_as_long_as_it_is_asked_to() -> None:
+    network = Network()
+    began = network.now
+    with asyncio.Runner(loop_factory=lambda: network) as runner:
+        runner.run(server.serve([], bulk_rate=2.0, seconds=7.0))
+    assert network.now - began == pytest.approx(7.0)
 
 
 @pytest.mark.root

@@ -91,7 +91,9 @@ class Network(asyncio.SelectorEventLoop):
             if self.passes():
                 self.call_later(WAY, self.servers[("udp", *to)].datagram_received, data, local_addr or SEEN)
 
-        made.connection_made(SimpleNamespace(sendto=sendto, get_extra_info=Mock()))
+        socket = Mock()
+        socket.dup().recvfrom.side_effect = BlockingIOError  # each datagram is delivered at once, so none waits
+        made.connection_made(SimpleNamespace(sendto=sendto, get_extra_info={"socket": socket}.get))
 
     async def create_connection(self, protocol: Any, address: str, port: int) -> End:
         await asyncio.sleep(2 * WAY if self.passes() else 3600)
