@@ -18,7 +18,8 @@ author:
   - evernat.aws contributors (!UNKNOWN)
 description:
   - A trial injects faults into a NAT cluster while test clients measure the downtime.
-  - Returns one record (a run) per test client. The role C(evernat.aws.trial) calls it after each fault.
+  - Returns one record (a run) per test client that has measured the fault. The role C(evernat.aws.trial) calls it
+    after each fault.
   - PRIVATE to the collection. It may change in any release.
 options:
   _input:

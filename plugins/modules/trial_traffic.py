@@ -14,6 +14,7 @@ description:
     packet. Run this module on a host that can reach the client's private address to fetch that record.
   - Without O(since), it waits until all connections are open and every packet is answered. With O(since), it waits
     until packets are answered again and the connections have had time to resume.
+  - It fails if the client is not running, or has paused for more than a second after O(since).
   - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
@@ -100,12 +101,12 @@ answers:
   returned: success
 """
 
-from urllib.error import URLError
+from urllib.parse import urlsplit
 
 from ansible.module_utils.basic import AnsibleModule
 from ansible.module_utils.urls import open_url
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import MonotonicClock
-from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_traffic import run
+from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_traffic import ClientError, run
 
 HTTP_TIMEOUT_SECONDS = 10
 
@@ -124,12 +125,17 @@ def main() -> None:
         url += f"{'&' if '?' in url else '?'}since={since}"  # for _traffic/excerpts.py
 
     def read() -> str:
-        try:
-            return open_url(url, timeout=HTTP_TIMEOUT_SECONDS, use_proxy=False).read().decode()
-        except (URLError, OSError):  # the client has not booted yet
-            return ""
+        return open_url(url, timeout=HTTP_TIMEOUT_SECONDS, use_proxy=False).read().decode()
 
-    module.exit_json(**run(read, since, timeout, MonotonicClock()))
+    try:
+        module.exit_json(**run(read, since, timeout, MonotonicClock()))
+    except ClientError as error:
+        module.fail_json(
+            msg=f"The test client {urlsplit(url).hostname} {error}, so it cannot measure the downtime. "
+            "This is not a failure of the cluster. Run the trial again. If the error recurs, set a larger "
+            "trial_instance_type, and check that the network ACLs let the NAT instances reach the client's "
+            f"port {urlsplit(url).port}."
+        )
 
 
 if __name__ == "__main__":

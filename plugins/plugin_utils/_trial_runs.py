@@ -15,7 +15,7 @@ from typing import Any
 
 JsonObject = Mapping[str, Any]
 # Keys that Ansible adds to a loop result. They stay out of the report: `item` contains the client's private address.
-ANSIBLE_KEYS = ("item", "ansible_loop_var", "invocation", "changed", "failed")
+ANSIBLE_KEYS = ("item", "ansible_loop_var", "invocation", "changed", "failed", "failed_when_result")
 
 
 def places(
@@ -49,11 +49,15 @@ def runs(
     """Return one record per client. Clients of the failed node come first, and only they have the failover phases.
 
     `answers` holds the clients' measurements, in the order of `places`. `services` describes the cluster's egress IPs.
+    A client that has returned an error instead of a measurement gets no record.
     """
     affected: list[dict[str, Any]] = []
     unaffected: list[dict[str, Any]] = []
     for place, answer in zip(places, answers):
-        home, is_other = place["home"], place["home"] != fault["home"]
+        if "outage_ms" not in answer:
+            continue
+        home = place["home"]
+        is_other = home != fault["home"]
         run = {
             **{key: fault[key] for key in ("fault", "from", "to")},
             "phases": {} if is_other else fault["phases"],

@@ -82,6 +82,8 @@ class Report:
 def trial_failures(trial: Mapping[str, Any]) -> list[str]:
     """Return what the clients suffered besides a short outage, followed by the likely causes."""
     failures = [f"{fault}: not measured." for fault in FAULTS.values() if fault not in trial["faults"]]
+    if trial.get("error"):
+        failures.append(f"The trial ended early. {trial['error']}")
     failures += trial["harm"]
     failures += [
         f"{run['fault']}: the traffic did not settle." for run in trial["runs"] if not run["traffic"]["settled"]

@@ -17,7 +17,7 @@ from typing import Any
 from lab.benchmark.growth.rows import Row, link_collection, timed
 from plugins.module_utils._traffic import excerpts
 
-MINUTES = (3, 30, 240)  # the default trial takes about 30, and the test client ends after 240
+MINUTES = (3, 30, 240)  # the default trial takes about 30, and a long one several hours
 ROUND_SECONDS = 60  # since the fault
 RESULTS = (12, 120, 1200)  # faults, times runs, times test clients
 FLOWS = 21
@@ -25,10 +25,10 @@ SEEN = "198.51.100.7:40000"
 POLL = """
 import sys, urllib.request
 sys.path.insert(0, ".")
-from plugins.module_utils._evernat_core.api import MonotonicClock
-from plugins.module_utils._impl.trial_traffic import run
+from plugins.module_utils._impl.trial_traffic import evaluate
+from plugins.module_utils._traffic.record import parse
 direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-result = run(lambda: direct.open(sys.argv[1]).read().decode(), float(sys.argv[2]), 0, MonotonicClock())
+result = evaluate(parse(direct.open(sys.argv[1]).read().decode()), float(sys.argv[2]))
 sys.exit(not result["settled"] or result["connections_alive"] != result["connections"])
 """
 REPORT = """
@@ -37,6 +37,7 @@ sys.path.insert(0, sys.argv[1])
 from ansible_collections.evernat.aws.plugins.plugin_utils._trial_report import report
 traffic = {
     "outage_ms": 6000, "connections": 22, "connections_alive": 22, "died": [], "longest_pause_ms": 7000,
+    "settled": True,
     "addresses": ["198.51.100.7"], "answers": [[0.0, 1.0, True], [1.01, 7.0, False], [7.01, 20.0, True]],
 }
 run = {"from": "nat-a", "to": "nat-b", "phases": {"associate": 1.0}, "traffic": traffic}

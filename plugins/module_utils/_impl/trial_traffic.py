@@ -11,7 +11,8 @@ PRIVATE to the collection.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from http.client import HTTPException
 from typing import Any
 
 from .._evernat_core.api import Clock
@@ -20,6 +21,16 @@ from .._traffic.timeline import runs
 from .._traffic.waiting import has_recovered, is_established
 
 POLL_INTERVAL_SECONDS = 1.0  # seconds between reads of the record
+# A running client logs every 10 ms, also while the NAT is down. This time allows for reads that fail or time out.
+MAX_SILENCE_SECONDS = 20.0
+# A paused client sends nothing, so an outage can hide in the pause. A busy machine causes shorter ones.
+MAX_STALL_SECONDS = 1.0
+
+Events = list[dict[str, Any]]
+
+
+class ClientError(Exception):
+    """The test client has not measured the traffic. The message is a predicate, such as "has exited"."""
 
 
 def run(read: Callable[[], str], since: float | None, timeout: float, clock: Clock) -> dict[str, Any]:
@@ -27,17 +38,55 @@ def run(read: Callable[[], str], since: float | None, timeout: float, clock: Clo
 
     `since` is the time of the fault from which traffic must recover. If it is None, wait for traffic to start.
     `read` returns the record or an excerpt of it, which is empty until the client has started. After a timeout, the
-    statistics are still returned, with `settled` false.
+    statistics are still returned, with `settled` false. Raise ClientError unless the client is running.
     """
     deadline = clock.now() + timeout
+    boot_deadline = deadline if since is None else clock.now()
+    records = _follow(read, boot_deadline, clock)
     while True:
-        events = parse(read())
-        now = max((event["t"] for event in events), default=0.0)
-        record = summarise(events if since is None else from_moment(events, since))
-        done = is_established(record, now) if since is None else has_recovered(record, now)
-        if done or clock.now() >= deadline:
-            return {"settled": done, "moment": now, **traffic_statistics(record, since or now)}
+        result = evaluate(next(records), since)
+        if result["settled"] or clock.now() >= deadline:
+            return result
+
+
+def _follow(read: Callable[[], str], boot_deadline: float, clock: Clock) -> Iterator[Events]:
+    """Yield the record whenever it has grown since an earlier read. Only that shows that the client is running."""
+    latest: float | None = None
+    deadline = max(boot_deadline, clock.now() + MAX_SILENCE_SECONDS)
+    while True:
+        try:
+            events = parse(read())
+            problem = "has stopped recording" if events else "has not recorded anything"
+        except (OSError, HTTPException) as error:
+            events = []
+            problem = f"does not respond ({error})"
+        if events and (latest is None or _end_of(events) > latest):
+            deadline = clock.now() + MAX_SILENCE_SECONDS
+            if latest is not None:
+                yield events
+            latest = _end_of(events)
+        elif clock.now() >= deadline:
+            raise ClientError(problem)
         clock.sleep(POLL_INTERVAL_SECONDS)
+
+
+def _end_of(events: Events) -> float:
+    return float(max(event["t"] for event in events))
+
+
+def evaluate(events: Events, since: float | None) -> dict[str, Any]:
+    """Return the statistics of a record that ends at present. Raise ClientError if it has a gap or is complete."""
+    if any(event["kind"] == "end" for event in events):
+        raise ClientError("has exited")
+    now = _end_of(events)
+    if since is None:
+        record = summarise(events)
+        return {"settled": is_established(record, now), "moment": now, **traffic_statistics(record, now)}
+    record = summarise(from_moment(events, since))
+    stall = max((end - start for start, end in record.stalls), default=0.0)
+    if stall > MAX_STALL_SECONDS:
+        raise ClientError(f"was paused for {stall:.1f} s during the fault")
+    return {"settled": has_recovered(record, now), "moment": now, **traffic_statistics(record, since)}
 
 
 def traffic_statistics(record: Record, since: float) -> dict[str, Any]:

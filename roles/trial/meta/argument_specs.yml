@@ -71,4 +71,4 @@ argument_specs:
         description: Seconds to wait for each step, such as the boot of an instance.
       trial_folder:
         type: str
-        description: Directory for the results. By default, the current one.
+        description: Directory for the results. By default, the current one. It is created if necessary.

@@ -25,7 +25,7 @@
         Then the trial times the EC2 calls. {{ __trial_homes | first ~ "'s clients" if __trial_homes else 'ALL clients' }} lose internet access briefly
         {{ 'once' if __trial_wanted.runs == 1 else __trial_runs_text }} more.
       - >-
-        If you press Ctrl+C, the client and server keep running and incur charges.
+        If you press Ctrl+C, the client and server keep running and incur charges, for up to {{ (__trial_minutes | int / 60) | round(0, 'ceil') | int }} hours.
         {{ 'Run trial again to remove them.' if __trial_is_terraform else 'Run trial again, or teardown: both remove them.' }}
         {{- ' A hung node resets itself after ' ~ __trial_wanted.hang_seconds ~ ' s.' if 'hang' in __trial_faults else '' }}
 

@@ -20,6 +20,10 @@
     fail_msg: "trial_hang_seconds is {{ __trial_wanted.hang_seconds }}. Set it to a value from 30 to 600."
     quiet: true
 
+- name: Check that the report can be saved
+  evernat.aws.trial_report_check:
+    files: ["{{ __trial_file }}.json", "{{ __trial_file }}.svg"]
+
 - name: Run the failover test
   module_defaults:
     group/evernat.aws.aws:
@@ -37,3 +41,13 @@
     - name: Inject the faults
       ansible.builtin.include_tasks: run.yml
       when: not ansible_check_mode
+  always:
+    # Also after an error, even one in the clean-up. fault.yml collects the results in __trial_runs_done.
+    - name: Report the results
+      ansible.builtin.include_tasks: report.yml
+      when: __trial_runs_done | default([]) | length > 0
+
+- name: Fail if the trial ended early
+  ansible.builtin.fail:
+    msg: "The trial of {{ __trial_wanted.pair }} ended early. {{ __trial_failure }}"
+  when: __trial_failure is defined

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Print the results of the failover test and save them as JSON and SVG on the control node. Included by run.yml.
+# Print the results of the failover test and save them as JSON and SVG on the control node. Included by main.yml.
 # Inputs:
 #   __trial_runs_done: the results of the test runs (from fault.yml).
 #   __trial_wanted: the validated role variables. `pair` is the cluster's name.
@@ -21,6 +21,16 @@
       causes: "{{ __trial_causes }}"  # possible causes of dropped connections
       answers: "{{ __trial_answers }}"  # observations of undocumented AWS behavior
       ages: "{{ __trial_api_probes.ages | default([]) }}"  # how far EC2's reads lag behind its writes
+      error: "{{ __trial_failure | default('') }}"  # why the trial ended early
+
+- name: Show the result
+  ansible.builtin.debug:
+    msg: "{{ __trial_report.lines + ['', 'More: ' ~ __trial_file ~ '.json and .svg'] }}"
+
+- name: Create the report's folder # noqa: risky-file-permissions (an existing folder keeps its mode)
+  ansible.builtin.file:
+    path: "{{ __trial_file | dirname }}"
+    state: directory
 
 - name: Save the report
   ansible.builtin.copy:
@@ -32,7 +42,3 @@
     - {ending: svg, content: "{{ __trial_report.picture }}"}
   loop_control:
     label: "{{ __trial_file }}.{{ item.ending }}"
-
-- name: Show the result
-  ansible.builtin.debug:
-    msg: "{{ __trial_report.lines + ['', 'More: ' ~ __trial_file ~ '.json and .svg'] }}"

@@ -1,13 +1,12 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Run the failover test: start the test instances, inject each fault, time the EC2 API calls, and report the results. Included by main.yml.
-# Even after an error, the test instances are removed and the results so far are shown.
+# Run the failover test: start the test instances, inject each fault, and time the EC2 API calls. Included by main.yml.
+# Even after an error, the test instances are removed. The error is left in __trial_failure.
 # The inputs are:
 #   __trial_plan       the faults to inject, each as [fault name, run number] (from vars/main.yml)
-#   __trial_unreached  the connection error, if a node was unreachable (from vars/main.yml)
+#   __trial_error      the reason why a task has failed (from vars/main.yml)
 #   __trial_instances  the NAT instances (from find.yml)
-#   __trial_runs_done  the results so far (from fault.yml)
 - name: Run the failover test
   # Without ignore_unreachable, an unreachable node would end the play immediately and leave the test instances running.
   ignore_unreachable: true
@@ -58,7 +57,7 @@
   rescue:
     - name: Record the error
       ansible.builtin.set_fact:
-        __trial_failure: "{{ ansible_failed_task.name }}: {{ __trial_unreached or ansible_failed_result.msg | default('no reason was given', true) }}"
+        __trial_failure: "{{ ansible_failed_task.name }}: {{ __trial_error }}"
   always:
     - name: End the exemption from the egress filter
       ansible.builtin.include_tasks: exempt.yml
@@ -69,12 +68,3 @@
     - name: Remove the test instances
       ansible.builtin.include_tasks: remove.yml
       vars: *controller
-
-- name: Report the results
-  ansible.builtin.include_tasks: report.yml
-  when: __trial_runs_done | length > 0
-
-- name: Fail if the trial ended early
-  ansible.builtin.fail:
-    msg: "The trial of {{ __trial_wanted.pair }} ended early. {{ __trial_failure }}"
-  when: __trial_failure is defined

@@ -4,6 +4,10 @@
 
 from __future__ import annotations
 
+import json
+import os
+import signal
+
 import pytest
 
 from lab.topologies import ENI
@@ -60,6 +64,28 @@ def test_the_next_trial_removes_the_leftovers_of_a_killed_one(pair: PairUnderTes
     assert len(left_of_trial(pair.lab)) == 3  # client, server and their security group
     _, record = tried(pair, "-e", "trial_faults=planned_move")
     assert record["harm"] == []
+    assert left_of_trial(pair.lab) == []
+
+
+def test_a_dead_client_ends_the_trial_and_keeps_the_earlier_results(pair: PairUnderTest) -> None:
+    def kill_client(line: str) -> None:
+        if "Stop the active instance" not in line:
+            return
+        running = [each for each in pair.lab.aws.snapshot().instances.values() if each.state == "running"]
+        (client,) = [each for each in running if "-trial-client" in each.tags.get("Name", "")]
+        (pid,) = [pid for pid, argv in pair.lab.hosts[client.id].commands().items() if "traffic.client" in argv]
+        os.kill(pid, signal.SIGKILL)
+
+    folder = pair.lab.state / "new" / "reports"
+    options = ("-e", "trial_faults=planned_move,stop,crash", "-e", f"trial_folder={folder}")
+    run = pair.playbook("trial", *TRIED, *options, check=False, on_line=kill_client)
+    assert run.rc != 0
+    assert "Reset the active node" not in run.output
+    assert "The trial ended early, so the table has only" in run.output
+    record = json.loads((folder / "trial-nat.json").read_text())
+    assert "has stopped recording" in record["error"]
+    assert (list(record["faults"]), record["harm"]) == (["planned move"], [])
+    assert [pair.lab.instance_state(each) for each in pair.lab.pair()] == ["running", "running"]
     assert left_of_trial(pair.lab) == []
 
 

@@ -8,7 +8,15 @@
   gather_facts: false
   vars:
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
-    __trial_wanted: {pair: "{{ provision_name }}", timeout: 120, instance_type: t3.small, tags: "{{ provision_tags | default({}) }}"}
+    __trial_wanted:
+      pair: "{{ provision_name }}"
+      timeout: 120
+      instance_type: t3.small
+      tags: "{{ provision_tags | default({}) }}"
+      faults: [crash]
+      runs: 1
+      hang_seconds: 120
+    __trial_provision: {spot: false}
     __trial_instances: {instances: [{vpc_id: "{{ provision_vpc_id }}", subnet_id: "{{ provision_subnet_id }}"}]}
     __trial_found: {hosts: [{private_ip: 10.0.1.11}], addresses: [{public_ip: 192.0.2.7}]}
     __trial_image_id: "{{ image }}"

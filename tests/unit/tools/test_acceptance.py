@@ -106,6 +106,12 @@ def test_the_result_is_that_of_the_worst_stage(results, expected):
     assert report_with(*results).result == expected
 
 
+def test_a_trial_that_ended_early_fails_although_each_fault_has_a_result():
+    error = "The test client 10.0.2.30 has stopped recording."
+    assert trial_failures(TRIAL | {"error": error}) == [f"The trial ended early. {error}"]
+    assert trial_failures(TRIAL | {"error": ""}) == []
+
+
 def test_a_trial_fails_if_a_fault_is_missing_or_the_traffic_did_not_settle():
     trial = copy.deepcopy(TRIAL) | {"causes": ["A cause."]}
     assert trial_failures(trial) == []

@@ -26,6 +26,7 @@ PAIR = {
 
 def a_run(fault: str = "crash", outage: Any = 6000, **seen: Any) -> dict[str, Any]:
     traffic = {
+        "settled": True,
         "outage_ms": outage,
         "connections": 21,
         "connections_alive": 21,
@@ -93,6 +94,13 @@ def test_an_outage_without_an_end_and_a_strange_address_are_harm() -> None:
     assert len(report([a_run(outage=None, connections_alive=1, died=["echo-1: reset"])], PAIR)["harm"]) == 2
     strange = report([a_run(addresses=["198.51.100.7", "203.0.113.9"])], PAIR)
     assert "and should see 198.51.100.7 alone" in strange["harm"][0]
+
+
+def test_traffic_that_did_not_settle_is_harm() -> None:
+    (harm,) = report([a_run(settled=False)], PAIR)["harm"]
+    assert harm.startswith("crash of nat-a: the traffic did not settle")
+    (harm,) = report([a_run(outage=None, settled=False)], PAIR)["harm"]
+    assert "not answered" in harm
 
 
 def test_in_two_zones_the_other_clients_have_a_row_and_each_an_address_of_their_own() -> None:

@@ -5,11 +5,12 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from http.client import IncompleteRead
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_traffic import run
+from ansible_collections.evernat.aws.plugins.module_utils._impl.trial_traffic import ClientError, run
 
 SEEN = "198.51.100.7:4000"
 
@@ -105,5 +106,73 @@ def test_a_client_that_is_not_there_yet_is_waited_for() -> None:
     clock = Clock()
     client = Client(clock)
     result = run(lambda: client.read() if clock.now() > 5 else "", None, 60.0, clock)
-    assert (result["settled"], clock.now()) == (True, 6.0)
-    assert not run(lambda: "", None, 3.0, Clock())["settled"]
+    assert (result["settled"], clock.now()) == (True, 7.0)
+
+
+def test_a_client_that_never_starts_is_an_error_after_the_timeout() -> None:
+    clock = Clock()
+    with pytest.raises(ClientError, match="has not recorded anything"):
+        run(lambda: "", None, 300.0, clock)
+    assert clock.now() == 300.0
+
+
+@pytest.mark.parametrize("since", [None, 10.0], ids=["before a fault", "after a fault"])
+@pytest.mark.parametrize("timeout", [0.0, 120.0])
+def test_a_record_that_no_longer_grows_is_no_measurement(since: float | None, timeout: float) -> None:
+    record = Client(Clock(), age=18.0).read()
+    clock = Clock()
+    with pytest.raises(ClientError, match="has stopped recording"):
+        run(lambda: record, since, timeout, clock)
+    assert clock.now() == 20.0
+
+
+@pytest.mark.parametrize("error", [None, ConnectionRefusedError(), TimeoutError(), IncompleteRead(b"")])
+def test_a_client_that_dies_during_an_outage_does_not_report_it_as_endless(error: Exception | None) -> None:
+    clock = Clock()
+    client = Client(clock, dark=(11.0, 1e6))
+
+    def read() -> str:
+        if error and clock.now() > 3:
+            raise error
+        return as_text(client.events(min(10.0 + clock.now(), 13.0)))
+
+    with pytest.raises(ClientError, match="does not respond" if error else "has stopped recording"):
+        run(read, 10.0, 10.0, clock)
+
+
+def test_a_running_client_may_be_unreachable_for_a_while() -> None:
+    clock = Clock()
+    client = Client(clock, dark=(11.0, 15.0))
+
+    def read() -> str:
+        if 2 < clock.now() < 21:
+            raise TimeoutError
+        return client.read()
+
+    assert run(read, 10.0, 10.0, clock)["outage_ms"] == 4001
+
+
+def as_text(events: Iterable[dict[str, Any]]) -> str:
+    return "".join(f"{json.dumps(event)}\n" for event in events)
+
+
+def run_with(event: dict[str, Any], since: float | None) -> dict[str, Any]:
+    """Return the result for a running client whose record has this event too."""
+    clock = Clock()
+    client = Client(clock, age=20.0)
+    return run(lambda: as_text([event]) + client.read(), since, 60.0, clock)
+
+
+def test_a_client_that_has_exited_is_an_error() -> None:
+    with pytest.raises(ClientError, match="has exited"):
+        run_with({"t": 20.0, "kind": "end", "cpu": 1.0}, 10.0)
+
+
+def test_a_client_that_was_frozen_during_the_fault_is_an_error() -> None:
+    with pytest.raises(ClientError, match=r"was paused for 1\.1 s"):
+        run_with({"t": 15.0, "kind": "stall", "seconds": 1.1}, 10.0)
+
+
+@pytest.mark.parametrize(("end", "seconds", "since"), [(15.0, 0.9, 10.0), (9.0, 5.0, 10.0), (15.0, 5.0, None)])
+def test_a_short_or_earlier_pause_is_no_error(end: float, seconds: float, since: float | None) -> None:
+    assert run_with({"t": end, "kind": "stall", "seconds": seconds}, since)["settled"]

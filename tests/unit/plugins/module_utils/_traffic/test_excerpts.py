@@ -11,6 +11,7 @@ from unittest import mock
 import pytest
 from ansible_collections.evernat.aws.plugins.module_utils._impl import trial_traffic as implementation
 from ansible_collections.evernat.aws.plugins.module_utils._traffic import excerpts
+from ansible_collections.evernat.aws.plugins.module_utils._traffic.record import parse
 from ansible_collections.evernat.aws.plugins.modules import trial_traffic
 
 from tests.support.plugins.fake_module import Module
@@ -78,7 +79,11 @@ def record(tmp_path):
 
 
 @pytest.fixture
-def run_module(record):
+def run_module(record, monkeypatch):
+    """Run the module on a finished record, without the wait for it to grow."""
+    monkeypatch.setattr(
+        trial_traffic, "run", lambda read, since, *_: implementation.evaluate(implementation.parse(read()), since)
+    )
     server = excerpts.create_server(record, "127.0.0.1", 0)
     threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
     url = f"http://127.0.0.1:{server.server_port}/record.jsonl"
@@ -92,9 +97,9 @@ def test_the_results_are_those_of_the_whole_record(history, record, run_module):
     text = as_text([*alive("echo-1"), *HISTORIES[history]])
     record.write_text(text)
     for since in (FAULT, BEGIN + 0.5, 0.0):
-        assert run_module(since) == implementation.run(lambda: text, since, 0, VirtualClock())
+        assert run_module(since) == implementation.evaluate(parse(text), since)
     result = run_module(None)
-    expected = implementation.run(lambda: text, None, 0, VirtualClock())
+    expected = implementation.evaluate(parse(text), None)
     assert [result[key] for key in USED_BEFORE_A_FAULT] == [expected[key] for key in USED_BEFORE_A_FAULT]
     assert result["probes"] > 0
 
@@ -102,9 +107,9 @@ def test_the_results_are_those_of_the_whole_record(history, record, run_module):
 @pytest.mark.parametrize("since", [None, FAULT])
 def test_a_node_parses_only_the_current_round(since, record, run_module):
     record.write_text(as_text([*alive("echo-1", BEGIN - 600), *probes(BEGIN - 600)]))
-    with mock.patch.object(implementation, "parse", wraps=implementation.parse) as parse:
+    with mock.patch.object(implementation, "parse", wraps=parse) as spy:
         assert run_module(since)["settled"]
-    assert parse.call_args.args[0].count("\n") < 250  # of 7,262 lines: 11 a second since the fault, and three states
+    assert spy.call_args.args[0].count("\n") < 250  # of 7,262 lines: 11 a second since the fault, and three states
 
 
 def test_the_server_parses_each_line_once_and_waits_for_its_end(record):
@@ -117,6 +122,7 @@ def test_the_server_parses_each_line_once_and_waits_for_its_end(record):
     assert loads.call_count == text.count(b"\n")
 
 
-def test_a_client_that_has_not_started_has_no_traffic(run_module):
-    result = run_module(None)
-    assert (result["settled"], result["probes"]) == (False, 0)
+def test_a_client_that_has_not_started_has_no_traffic(run_module, monkeypatch):
+    monkeypatch.setattr(trial_traffic, "run", implementation.run)
+    monkeypatch.setattr(trial_traffic, "MonotonicClock", VirtualClock)
+    assert "has not recorded anything" in run_module(None)["msg"]
