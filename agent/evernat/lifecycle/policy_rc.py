@@ -1,9 +1,10 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`evernat policy`: defer the daemon restarts of a Debian package upgrade while this node is active.
+"""`evernat policy`: defer the daemon restarts of a Debian package upgrade while clients depend on this node.
 
 Before a package script restarts a cluster daemon, it asks /usr/sbin/policy-rc.d, which calls this module. A restart on
 the active node would cause a failover, just when a company-wide patch run may be upgrading the standby too.
+A restart on a standby whose peer has just failed would delay the failover.
 """
 
 from __future__ import annotations
@@ -29,18 +30,26 @@ def main(arguments: Sequence[str]) -> int:
     unit, action = [*arguments, "", ""][:2]
     unit = unit if unit.endswith(".service") else f"{unit}.service"
     is_upgrade = action == "restart" or (action == "stop" and not _is_removed(unit))
-    if unit not in restarts.DAEMONS or not is_upgrade or not _is_active():
+    if unit not in restarts.DAEMONS or not is_upgrade:
+        return ALLOWED
+    reason = _why_needed()
+    if not reason:
         return ALLOWED
     if unit not in restarts.waiting():
         restarts.record(unit, _main_pid(unit))
-    sys.stderr.write(f"evernat: {unit} is not restarted now, because this node is active. Run the playbook upgrade.\n")
+    sys.stderr.write(f"evernat: {unit} is not restarted now, because {reason}. Run the playbook upgrade.\n")
     return FORBIDDEN
 
 
-def _is_active() -> bool:
-    from evernat.health import saved_config  # slow to import, and policy-rc.d runs for every upgraded unit
+def _why_needed() -> str:
+    from evernat.health import drained, saved_config  # slow to import, and policy-rc.d runs for every upgraded unit
 
-    return any(True for _service in saved_config.settings_here())
+    # In this order, so that a takeover between the two reads is not missed.
+    if drained.is_peer_silent():
+        return "this node may have to take over"
+    if any(True for _service in saved_config.settings_here()):
+        return "this node is active"
+    return ""
 
 
 def _is_removed(unit: str) -> bool:

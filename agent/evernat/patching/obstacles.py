@@ -48,12 +48,6 @@ def active_nodes(snapshots: Sequence[Snapshot]) -> set[str]:
     return here | {seen.cluster.holder for seen in snapshots if seen.cluster and seen.cluster.holder}
 
 
-def is_drained(snapshots: Sequence[Snapshot]) -> bool:
-    """Return whether other nodes carry all traffic."""
-    is_served = all(seen.cluster and seen.cluster.holder for seen in snapshots)
-    return is_served and snapshots[0].name not in active_nodes(snapshots)
-
-
 def _problems(snapshots: Sequence[Snapshot], names: Sequence[str], counts: Callable[[Trouble], bool]) -> Iterator[str]:
     if any(seen.cluster is None for seen in snapshots):
         yield "Pacemaker does not respond"

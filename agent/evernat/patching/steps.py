@@ -14,8 +14,7 @@ from typing import Any, NamedTuple
 
 from _evernat_core import apt_sources, upgrades
 from _evernat_core.apt import Apt, Postponed
-from evernat.health import collector, needs_restart, saved_config
-from evernat.patching import obstacles
+from evernat.health import collector, drained, needs_restart, saved_config
 from evernat.patching.turns import Findings
 from evernat.state import path_failure
 from evernat.util import process
@@ -81,12 +80,9 @@ def drain(name: str) -> None:
 
 
 def require_drained() -> None:
-    """Wait until this node sees that the others carry all traffic. An update may have restarted its Pacemaker."""
-    end = time.monotonic() + REJOIN_SECONDS
-    while not obstacles.is_drained(collector.take(is_root=True)):
-        if time.monotonic() >= end:
-            raise StepError("was not restarted, because it does not see that the other nodes carry all traffic")
-        time.sleep(RETRY_SECONDS)
+    """Wait until the other nodes carry all traffic."""
+    if reason := drained.wait(REJOIN_SECONDS):
+        raise StepError(f"was not restarted, because {reason}")
 
 
 def install() -> str:

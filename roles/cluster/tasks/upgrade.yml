@@ -2,20 +2,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Entry point upgrade: upgrade the packages of a standby node, reboot it if needed, and wait until it can take over again.
-# The playbook upgrade drains the node first, so restarts and a reboot do not affect clients.
+# The playbook upgrade drains the node first, so restarts and a reboot do not affect clients. A peer may fail at any time,
+# so `evernat updates restart` and `reboot` check again, and fail if clients depend on this node (agent/evernat/health/drained.py).
 - name: Read the settings
   evernat.aws.role_settings:
     role: cluster
   register: __cluster_wanted  # the validated cluster_* variables
 
-# __cluster_command is the evernat CLI. vars/main.yml parses its output:
-# __cluster_report.served is true if NAT works, and __cluster_serving lists the active nodes.
+# __cluster_command is the evernat CLI. Check mode skips this task, because it has not drained the node.
 - name: Check that other nodes carry all client traffic
-  ansible.builtin.command: "{{ __cluster_command }} status --json"
-  register: __cluster_status
+  ansible.builtin.command: "{{ __cluster_command }} updates drained {{ __cluster_wanted.timeout }}"
   changed_when: false
-  failed_when: not __cluster_report.served | default(false) or inventory_hostname in __cluster_serving
-  check_mode: false
 
 # The marker expires if this run fails (agent/evernat/state/change_marker.py).
 - name: Suspend automatic failback
@@ -32,20 +29,20 @@
     step: install
   register: __cluster_upgrades
 
-# Use a single command: if Pacemaker starts twice within a few seconds, the node is out of the cluster for a minute.
-- name: Run deferred service restarts # noqa: command-instead-of-module
-  ansible.builtin.command: systemctl restart {{ __cluster_restarts | join(' ') }}
-  changed_when: true
-  when: __cluster_restarts | length > 0 and not __cluster_wants_boot
-
+# First, so that the status reports a reboot that is refused below.
 - name: Refresh the pending updates in the status
   ansible.builtin.command: "{{ __cluster_command }} updates tell"
   changed_when: false
   failed_when: false  # Debian's daily job repeats this
-  when: not __cluster_wants_boot
+
+- name: Run deferred service restarts
+  ansible.builtin.command: "{{ __cluster_command }} updates restart {{ __cluster_wanted.timeout }}"
+  changed_when: true
+  when: __cluster_restarts | length > 0 and not __cluster_wants_boot
 
 - name: Reboot the node
   ansible.builtin.reboot:
+    reboot_command: "{{ __cluster_command }} updates reboot {{ __cluster_wanted.timeout }}"
     reboot_timeout: "{{ __cluster_wanted.boot_timeout }}"
   when: __cluster_wants_boot
 

@@ -17,6 +17,11 @@ from tests.support.e2e.pair_under_test import PairUnderTest
 from tests.support.e2e.topologies import BOTH
 from tests.support.terraform.cluster import Clients
 
+# Stands for a slow installation, which lasts until the unit is stopped.
+HOLD_LOCK = (
+    "import fcntl, time; f = open('/var/lib/dpkg/lock-frontend', 'w'); fcntl.lockf(f, fcntl.LOCK_EX); time.sleep(90)"
+)
+
 
 @pytest.mark.ci
 @BOTH
@@ -38,6 +43,45 @@ def test_both_nodes_reboot_under_traffic(pair: PairUnderTest) -> None:
     assert record.survived(since=flowing) == ALL, record.died()
 
 
+@pytest.mark.parametrize(
+    ("boot", "refusal"), [("always", "was not rebooted"), ("never", "has not restarted its services")]
+)
+def test_a_standby_that_has_taken_over_is_restarted_only_by_the_next_run(
+    pair: PairUnderTest, boot: str, refusal: str
+) -> None:
+    active, standby = pair.holder, pair.standby
+    main_pid = ("systemctl", "show", "--property=MainPID", "--value", "corosync.service")
+
+    def running() -> tuple[str, str]:
+        return pair.boot_id(standby), pair.run(standby, *main_pid).strip()
+
+    before = running()
+    pair.run(standby, "sh", "-c", f"echo corosync.service {before[1]} >/run/evernat-restarts")
+    steps = []
+
+    def on_line(line: str) -> None:
+        if "Check that other nodes carry all client traffic" in line and not steps:
+            steps.append("locked")
+            pair.run(standby, "systemd-run", "--unit=slow-installation", "python3", "-c", HOLD_LOCK)
+        elif "Upgrade Debian's packages" in line and steps == ["locked"]:
+            steps.append("failed")
+            pair.lab.power_cut(active)
+            pair.run(standby, "systemctl", "stop", "slow-installation")
+
+    try:
+        run = pair.playbook("upgrade", "-e", f"cluster_boot={boot}", check=False, on_line=on_line)
+        assert steps == ["locked", "failed"]
+        assert running() == before
+        assert f"This node {refusal}, because it is active" in " ".join(run.output.split())
+        pair.wait_serving(standby, 25)
+    finally:
+        pair.lab.heal()
+    pair.wait_sound()
+    pair.playbook("upgrade", "-e", f"cluster_boot={boot}")
+    assert running() != before
+    assert pair.run(standby, "evernat", "policy", "waiting") == ""
+
+
 @pytest.mark.topologies(ENI)
 def test_a_maintenance_window_costs_a_floating_eni_one_switchover(pair: PairUnderTest) -> None:
     standby, boots, began = pair.standby, unattended.boots(pair), time.time()
@@ -51,6 +95,13 @@ def test_a_maintenance_window_costs_a_floating_eni_one_switchover(pair: PairUnde
     assert (run["result"], moves, record.died(), len(record.outages)) == ("succeeded", [standby], [], 1), run
     assert all(pair.boot_id(instance) != boot for instance, boot in boots.items())
     assert unattended.status(pair, standby)["patching"] is None
+
+
+def test_check_mode_passes_the_active_node_without_a_reboot(pair: PairUnderTest) -> None:
+    boots = unattended.boots(pair)
+    with pair.moves() as moves:
+        pair.playbook("upgrade", "--check", "-e", "cluster_boot=always")
+    assert (moves, unattended.boots(pair)) == ([], boots)
 
 
 def test_nothing_moves_where_nothing_is_to_be_upgraded(pair: PairUnderTest) -> None:

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import subprocess
+import time
 from pathlib import Path
 from typing import Any
 
@@ -13,7 +14,9 @@ import pytest
 from evernat.health import saved_config
 from evernat.lifecycle import policy_rc
 from evernat.lifecycle.policy_rc import ALLOWED, FORBIDDEN
+from evernat.pacemaker.names import Service
 from evernat.state import restarts
+from evernat.watcher import decision, heartbeat
 
 
 class Machine:
@@ -26,6 +29,12 @@ class Machine:
         monkeypatch.setattr(policy_rc, "run", self._run)
         monkeypatch.setattr(restarts, "_name_of", lambda process: self.processes.get(process, ""))
         monkeypatch.setattr(saved_config, "settings_here", lambda: iter([("interface", None)] if self.serves else []))
+        monkeypatch.setattr(saved_config, "saved_services", lambda: [Service("nat-a"), Service("nat-b")])
+        monkeypatch.setattr(heartbeat, "HEARTBEAT_FILE", str(folder / "{}.watch"))
+
+    def watch(self, code: str, age: float = 0.0) -> None:
+        """Write the heartbeat of the second egress IP's watcher."""
+        Path(heartbeat.HEARTBEAT_FILE.format("barred-nat-b")).write_text(f"{time.monotonic() - age} 1 1 1 {code}\n")
 
     def _run(self, argv: list[str], seconds: float) -> Any:
         daemon = restarts.DAEMONS.get(argv[-1])
@@ -53,6 +62,30 @@ def test_the_standby_is_restarted(machine: Machine) -> None:
     machine.serves = False
     assert policy_rc.main(["corosync.service", "restart"]) == ALLOWED
     assert restarts.waiting() == []
+
+
+@pytest.mark.parametrize(
+    ("code", "age", "answer"),
+    [
+        (decision.PEER_DOWN, 0, FORBIDDEN),
+        (decision.CLAIMED, 0, FORBIDDEN),
+        (decision.ELSEWHERE, 0, ALLOWED),
+        (decision.PEER_DOWN, 60, ALLOWED),  # the watcher has died since
+    ],
+)
+def test_a_standby_that_is_about_to_take_over_is_not_restarted(
+    machine: Machine, code: str, age: float, answer: int
+) -> None:
+    machine.serves = False
+    machine.watch(code, age)
+    assert policy_rc.main(["corosync.service", "restart"]) == answer
+    assert restarts.waiting() == (["corosync.service"] if answer == FORBIDDEN else [])
+
+
+def test_a_removal_ends_the_service_although_the_peer_has_failed(machine: Machine) -> None:
+    machine.want = "purge"
+    machine.watch(decision.PEER_DOWN)
+    assert policy_rc.main(["corosync.service", "stop"]) == ALLOWED
 
 
 @pytest.mark.parametrize(
