@@ -32,6 +32,7 @@ COROSYNC_FILE = Path("/etc/corosync/corosync.conf")
 EVERNAT_COMMAND = "/usr/local/bin/evernat"
 SECRET_VARIABLES = ("cluster_authkey", "monitoring_webhook", "monitoring_webhook_token")
 ATTACH_TIMEOUT_SECONDS = 60.0  # an instance that is shutting down may still have the ENI
+DRAIN_TIMEOUT_SECONDS = 30.0  # for a switchover to settle
 LOCAL_CONNECTION_VARS = {
     "ansible_connection": "local",
     "ansible_become": False,
@@ -231,6 +232,13 @@ class Node:
 
     def hand_over(self) -> None:
         run(EVERNAT_COMMAND, "move", "--from", self._host)
+
+    def require_drained(self) -> None:
+        """Check that the other nodes carry all traffic now."""
+        from evernat.health import drained
+
+        if reason := drained.wait(DRAIN_TIMEOUT_SECONDS):
+            raise CommandError("evernat", f"The instance was not terminated, because {reason}. It will try again.")
 
     def fail_back(self) -> None:
         run(EVERNAT_COMMAND, "move", self._host, "--service", self._host)

@@ -132,9 +132,15 @@ class Steps:
 
     def _replace(self, _target: Target) -> None:
         """Switch over and terminate this instance. Its replacement releases the cluster-wide lock."""
-        self._node.hand_over()
-        time.sleep(SETTLE_SECONDS)
-        self._cloud.terminate()
+        change_marker.begin()  # no failback until the shutdown
+        try:
+            self._node.hand_over()
+            time.sleep(SETTLE_SECONDS)
+            self._node.require_drained()  # a peer may have failed since the decision
+            self._cloud.terminate()
+        except Exception:
+            change_marker.end()
+            raise
 
     def _cut_over(self, target: Target) -> None:
         holders, vpc = self._cloud.holders(cutover.tables_by_address(target)), self._cloud.vpc(target.config.vpc_id)

@@ -352,3 +352,4 @@ class Machine(node.Node):
         return []
 
     attach_interface = allow_serving_alone = blocked_traffic = hand_over = stop_services = suspend_services = _succeed
+    require_drained = _succeed

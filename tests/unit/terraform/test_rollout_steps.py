@@ -5,17 +5,20 @@
 from __future__ import annotations
 
 from pathlib import Path
-from unittest.mock import Mock
+from unittest.mock import Mock, call
 
 import pytest
+from rollout import node as node_module
 from rollout import packages, steps
 from rollout.commands import CommandError
 from rollout.decisions import Step
 from rollout.model import Report
 from rollout.node import HOTPLUG_RULES, UNMANAGED_ENI_FILES
 
+from evernat.health import collector
 from evernat.state import change_marker
 from lab import ROOT
+from tests.support.node.recorded import changed
 
 
 @pytest.mark.parametrize("step", [Step.APPLY_IN_TURN, Step.APPLY])
@@ -59,3 +62,62 @@ def test_the_packages_are_saved_despite_one_throttled_request(monkeypatch: pytes
     bucket = Mock(**{"put.side_effect": [OSError("S3 answered 503"), None]})
     packages.Packages(bucket, tmp_path, "ami-1").save_mirror("digest")
     assert bucket.put.call_count == 2
+
+
+@pytest.fixture
+def instance(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Mock:
+    """The standby nat-b. `take` reads the cluster's state, and `cloud` is AWS."""
+    instance = Mock(**{"take.return_value": [changed("nat-b")]})
+    monkeypatch.setattr(change_marker, "MARKER_FILE", str(tmp_path / "changing"))
+    monkeypatch.setattr(steps.time, "sleep", instance.sleep)
+    monkeypatch.setattr(collector, "take", instance.take)
+    monkeypatch.setattr(node_module, "run", instance.command)
+    monkeypatch.setattr(node_module, "metadata", str)
+    monkeypatch.setattr(node_module, "DRAIN_TIMEOUT_SECONDS", 0, raising=False)
+    node = node_module.Node("nat-b", Mock())
+    instance.steps = steps.Steps("nat-b", Report(instance_id="i-1"), node, Mock(), instance.cloud, Mock())
+    return instance
+
+
+def test_an_outdated_instance_reads_the_cluster_immediately_before_it_terminates(instance: Mock) -> None:
+    instance.steps.run(Step.REPLACE, Mock())
+    assert [name for name, _arguments, _options in instance.mock_calls] == [
+        "command",
+        "sleep",
+        "take",
+        "cloud.terminate",
+    ]
+    assert change_marker.is_set()
+
+
+@pytest.mark.parametrize(
+    ("state", "reason"),
+    [
+        ({"pair": {"holder": "nat-b"}}, "it is active"),
+        ({"pair": {"holder": ""}}, "no node is active"),
+        ({"unresponsive": ["nat-a"]}, "nat-a does not respond"),
+    ],
+)
+def test_an_outdated_instance_stays_until_its_failed_peer_is_back(instance: Mock, state: dict, reason: str) -> None:
+    instance.take.return_value = [changed("nat-b", **state)]
+    with pytest.raises(CommandError, match=f"was not terminated, because {reason}"):
+        instance.steps.run(Step.REPLACE, Mock())
+    assert (instance.cloud.terminate.called, change_marker.is_set()) == (False, False)
+    instance.take.return_value = [changed("nat-b")]
+    instance.steps.run(Step.REPLACE, Mock())
+    assert instance.cloud.terminate.called
+
+
+def test_an_instance_that_has_not_joined_is_discarded_without_a_wait(instance: Mock) -> None:
+    instance.steps.run(Step.DISCARD, Mock())
+    assert [name for name, _arguments, _options in instance.mock_calls] == ["cloud.terminate"]
+
+
+def test_a_removed_instance_leaves_without_a_wait(
+    instance: Mock, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    (tmp_path / "corosync.conf").touch()
+    monkeypatch.setattr(node_module, "COROSYNC_FILE", tmp_path / "corosync.conf")
+    monkeypatch.setattr(node_module, "STATE_DIR", tmp_path)
+    instance.steps.run(Step.LEAVE, Mock())
+    assert instance.mock_calls == [call.command("systemctl", "stop", "pacemaker.service", "corosync.service")]
