@@ -121,6 +121,23 @@ def test_a_switchover_checks_the_images_once(playbook: str, notes: Notes) -> Non
     assert tasks.count("Read the disk revision of each node") == 2  # once on each node
 
 
+@pytest.mark.parametrize(("playbook", "action"), [("upgrade", "reboot 244"), ("upgrade-zones", "restart 240")])
+def test_upgrade_restarts_a_node_only_through_the_command_that_checks_it(
+    playbook: str, action: str, notes: Notes
+) -> None:
+    tasks = ("Run deferred service restarts", "Reboot the node")
+    requests = [json.dumps(note["asked"]) for note in notes(playbook)[:-1] if note["task"] in tasks]
+    assert len(requests) > 1
+    assert [each for each in requests if f"evernat updates {action}" not in each] == []
+
+
+@pytest.mark.parametrize("playbook", ["site-leaving-host-returns"])
+def test_a_node_that_has_an_egress_ip_again_is_not_dropped_from_the_cluster(playbook: str, notes: Notes) -> None:
+    *played, end = notes(playbook)
+    assert "nat-b was not terminated, because it has an egress IP again" in end
+    assert played[-1]["task"] == "Check that the instances are terminated"
+
+
 @pytest.mark.parametrize("playbook", TRIALS)
 def test_trial_tasks(playbook: str, notes: Notes) -> None:
     _judge(playbook, notes)

@@ -145,12 +145,19 @@ no node in the run has a key, and one is absent:
   shows: [__cluster_key]
 a node without clients is alone with an old key:
   role: cluster
-  with: {__cluster_initial_state: {stdout: "running\nmembers nat-a"}, __cluster_state: {files: [/etc/corosync/authkey]}}
+  with: &isolated
+    __cluster_initial_state: {stdout: "running\nmembers nat-a"}
+    __cluster_state: {files: [/etc/corosync/authkey]}
+    __cluster_status: {stdout: {hosts: [{name: nat-a, serves: false}, {name: nat-b, serves: false}], under_way: null}}
   shows: &rejoin
     - configure/all_steps.yml: Rejoin nodes that have different keys
     - configure/rejoin.yml: Restart an isolated node
     - configure/rejoin.yml: Change the key of the other nodes
     - configure/all_steps.yml: Change the key of the running cluster
+a node with an old key is alone, and has taken over during the run:
+  role: cluster
+  with: {<<: *isolated, __cluster_status: {stdout: {hosts: [{name: nat-a, serves: true}, {name: nat-b, serves: false}]}}}
+  shows: *rejoin
 an active node is alone with an old key:
   role: cluster
   with: {__cluster_initial_state: {stdout: "running\nmembers nat-a\nserves"}, __cluster_state: {files: [/etc/corosync/authkey]}}
@@ -243,7 +250,7 @@ two of three hosts have failed earlier in the run:
 the host does not answer:
   role: cluster
   with: {__cluster_status: {stdout: ""}}
-  shows: [__cluster_members, __cluster_new_host, *whole, &served {upgrade.yml: Check that other nodes carry all client traffic}]
+  shows: [__cluster_members, __cluster_new_host, *whole]
 the host knows nothing of the cluster:
   role: cluster
   with: {__cluster_status: &nothing {stdout: {served: null, holder: null, hosts: null, services: null, troubles: null}}}
@@ -256,7 +263,7 @@ one host has all services, and the other one is offline:
         served: true
         services: [{holder: nat-a}, {holder: nat-a}]
         hosts: [{name: nat-a, online: true, serves: true}, {name: nat-b, online: false, serves: false}]
-  shows: [__cluster_active_node, __cluster_members, *served]
+  shows: [__cluster_active_node, __cluster_members]
 a host has only services to restart:
   role: cluster
   with: {__cluster_upgrades: {<<: &current {packages: [], unfinished: [], restarts: [], reboot_reasons: []}, restarts: [corosync.service]}}

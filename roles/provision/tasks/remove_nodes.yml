@@ -23,5 +23,14 @@
 - name: Terminate the drained instances
   ansible.builtin.import_tasks: "{{ role_path }}/tasks/create.yml"
 
+# The task above leaves an instance running if an egress IP has returned to it. The other nodes must then not drop it from the cluster.
+- name: Check that the instances are terminated
+  ansible.builtin.assert:
+    that: __provision_result.leaving | default([]) | length == 0
+    fail_msg: >-
+      {{ __provision_result.leaving | default([]) | join(' and ') }} was not terminated, because it has an egress IP again. Run `sudo evernat status` on it,
+      fix any reported problem, and run site again.
+    quiet: true
+
 - name: Update the inventory
   ansible.builtin.import_tasks: "{{ role_path }}/tasks/inventory.yml"

@@ -67,6 +67,9 @@ SCENES = {
     "site-cutover": Scene("site", variables={**PAIR, **MIGRATION}, migrates=True),
     "site-other-host": Scene("site", variables=SECOND_LINKS, cluster=OTHER_HOST),
     "site-leaving-host": Scene("site", variables=FROM_HERE, inventory=ONE_PAIR, ssh_config="", leaving=["nat-b"]),
+    "site-leaving-host-returns": Scene(
+        "site", variables=FROM_HERE, inventory=ONE_PAIR, ssh_config="", leaving=["nat-b", "nat-b"], exit_code=2
+    ),
     "configure": Scene("configure", variables={**SETTINGS, **FENCED}, inventory=EXISTING, cluster=DEBIANS_OWN),
     "configure-alternative": Scene("configure", variables=ALTERNATIVE, inventory=EXISTING, cluster=NO_CLUSTER),
     "configure-check": Scene("configure", ["--check"], variables={}, inventory=EXISTING),

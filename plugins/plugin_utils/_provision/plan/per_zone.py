@@ -17,6 +17,7 @@ from collections.abc import Mapping
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import (
     AwsResponse,
     Plan,
+    Refused,
     Step,
     concurrently,
     labeled,
@@ -60,6 +61,7 @@ class PerZonePlan(ClusterPlan):
         replaced = [name for name in self.cluster.leaving if name in self.cluster.replacement.groups_by_host]
         if replaced:
             yield from labeled(f"disable replacement of {' and '.join(replaced)}", self._disable_replacement(replaced))
+            yield from self._require_drained(replaced)
         ids = {name: each["InstanceId"] for name, each in self.cluster.leaving.items()}
         yield [
             Step(f"terminate the instance {name}", "ec2", "terminate_instances", {"InstanceIds": [ids[name]]})
@@ -89,6 +91,19 @@ class PerZonePlan(ClusterPlan):
         yield from concurrently(
             map(disable_replacement, (yield from find(self.cluster.name, dict.fromkeys(hosts, ""))))
         )
+
+    def _require_drained(self, hosts: list[str]) -> Plan:
+        """Refuse if a host has taken over an egress IP meanwhile. Deleting its Auto Scaling group can take minutes."""
+        names = {each["NetworkInterfaceId"]: name_of(each) for each in self.cluster.interfaces}
+        egress_ips = [self.cluster.elastic_ip(name).get("AllocationId") for name in self.cluster.elastic_ip_names]
+        answer = yield query("describe_addresses", {"network-interface-id": [*names]})
+        for address in answer.get("Addresses", ()):
+            holder = names.get(address.get("NetworkInterfaceId"))
+            if holder in hosts and address["AllocationId"] in egress_ips:
+                raise Refused(
+                    f"{holder} was not terminated, because it has taken over the egress IP {address['PublicIp']}."
+                    " Run `sudo evernat status` on it, fix any reported problem, and run site again."
+                )
 
     def _ensure_interfaces(self, security_group_id: str) -> Plan:
         """Create the missing forwarding ENIs: one per host, which never moves."""
