@@ -39,7 +39,8 @@ def test_only_the_clusters_own_route_moves(kind, topology):
 @pytest.mark.parametrize("kind", ["crash", "switchover"])
 def test_the_route_closely_follows_the_default_route(kind, latency):
     world = run(Fault("api", "ab", 40, latency=latency), Fault(kind), tables=3, latency=0.03)
-    assert 0 < written_at(world, NAT64_PREFIX) - written_at(world, DEFAULT_ROUTE) < 0.25
+    head_start = latency if kind == "crash" else 0  # a failover sends the default routes with the Elastic IP
+    assert 0 < written_at(world, NAT64_PREFIX) - written_at(world, DEFAULT_ROUTE) < 0.25 + head_start
 
 
 @pytest.mark.parametrize("failure", ["no request", "throttled", "refused"])

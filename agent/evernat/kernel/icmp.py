@@ -73,11 +73,16 @@ class Echo:
 
 
 def answers(source: PrimaryLink, target: str, probes: int, interval: float) -> bool:
-    """Send up to `probes` pings, `interval` seconds apart, and return True on the first reply. Raises OSError."""
+    """Send up to `probes` pings, `interval` seconds apart, and return True on the first reply. Raises OSError.
+
+    The pings follow a schedule, because a failover waits for the last one, and each wait ends a little late.
+    """
     with Echo(source, target) as echo:
+        due = time.monotonic()
         for _unused in range(probes):
             echo.send()
-            if echo.answered(interval):
+            due += interval
+            if echo.answered(max(due - time.monotonic(), interval / 2)):  # no burst follows a pause of this process
                 return True
     return False
 

@@ -26,6 +26,7 @@ OBSERVED = 0.1  # the observer's delay after a call, in seconds
 APPLIED = 0.5  # seconds that a busy lab may take to apply a change to the data plane
 SURE = 1.0  # seconds that a node must have forwarded to count as active
 HELD = 3.0  # seconds; a node checks its association again if the last read is older than 2 s
+EARLY = 1.0  # seconds by which a route may precede the reassociation that it accompanies
 COPIES = 20  # mirrored packets that may be in flight when the Elastic IP moves
 BOTH = 30.0  # seconds after the faults in which a node may still detect that it is no longer active
 CHECK_INTERVAL = 10.0  # the cluster_check_interval of the tested cluster, in seconds
@@ -311,7 +312,8 @@ def routes(facts: Facts) -> Iterator[str]:
             yield f"{told}, which is no service's"
             continue
         target = facts.target_of(event, service)
-        spans = [*facts.led(service["name"], target), *facts.reassociations(service, target)]
+        taking = [Span(span.start - EARLY, span.end) for span in facts.reassociations(service, target)]
+        spans = [*facts.led(service["name"], target), *taking]
         if not any(span.start <= moment + event["duration"] and span.end >= moment - HELD for span in spans):
             yield f"{told}, and {service['name']} did not lead there"
 

@@ -236,6 +236,14 @@ def test_a_route_may_accompany_a_reassociation_that_fails() -> None:
     assert broken(whole([*takeover(), {**attempt, "mutates": False}, route])) == {}
 
 
+@pytest.mark.parametrize(("seconds", "expected"), [(0.9, set()), (1.3, {"I14"})])
+def test_a_route_may_precede_its_reassociation_by_a_second(seconds: float, expected: set[str]) -> None:
+    (service, *_others) = takeover()[0]["services"]
+    route = call(A, 16.0, "ReplaceRoute", RouteTableId=f"rtb-{A}")
+    attempt = call(A, 16.0 + seconds, "AssociateAddress", AllocationId=service["allocation"], AllowReassociation="true")
+    assert set(broken(whole([*takeover(), route, {**attempt, "mutates": False}]))) == expected
+
+
 def test_a_route_that_is_written_by_the_other_host() -> None:
     events = whole([*takeover(), call(A, 16.0, "ReplaceRoute", RouteTableId=f"rtb-{A}")])
     assert broken(events) == {"I14": "i-a changed the route of rtb-i-a at +6.00 s, and nat-a did not lead there"}

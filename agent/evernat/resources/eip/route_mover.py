@@ -32,7 +32,7 @@ if TYPE_CHECKING:
     from evernat.util.deadline import Deadline
 
 REREAD_SECONDS = 3.0  # an older read is repeated, because a route may have changed hands
-READ_SECONDS = 0.5  # a read is late this long after it began, unless EC2 is slow
+READ_SECONDS = 0.5  # a read is late this long after that of the Elastic IP has ended, unless EC2 is slow
 HEAD_START_SECONDS = 0.1  # for the default routes, which share EC2's rate limit with the NAT64 routes
 POLL_SECONDS = 0.01
 
@@ -135,8 +135,9 @@ class RouteMover:
 
     def _wait_for_read(self) -> None:
         if self._reader is not None:
-            left = self._read_began + self._deps.api_health.overdue_after(READ_SECONDS) - self._now()
-            self._reader.join(max(0.0, min(left, READ_SECONDS)))
+            health = self._deps.api_health
+            late_at = self._read_began + health.latency + health.overdue_after(READ_SECONDS)
+            self._reader.join(max(0.0, min(late_at - self._now(), READ_SECONDS)))
 
     def _read_separately(self) -> None:
         try:

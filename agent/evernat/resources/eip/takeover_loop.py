@@ -161,6 +161,8 @@ class TakeoverLoop:
         """Return whether the routes may be written after this step, so that their read should begin."""
         if step == takeover.DONE:
             return self._seen.leads_to(*self._address)  # no write has preceded this step
+        if step == takeover.READ and self._state.step == takeover.BEGIN:
+            return self._trusts_mark  # the writes are then likely to follow this read
         return step in takeover.AFTER_READS
 
     def _perform(self, state: State, until: Deadline) -> None:

@@ -98,9 +98,25 @@ def test_an_error_of_an_earlier_request_hides_no_reply(wire: Wire) -> None:
 
 
 def test_errors_do_not_draw_the_wait_out(wire: Wire, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(icmp, "time", Mock(monotonic=Mock(side_effect=[0.0, 0.0, 1.0])))
+    monkeypatch.setattr(icmp, "time", Mock(monotonic=Mock(side_effect=[0.0, 0.0, 0.0, 0.0, 1.0])))
     wire.answered, wire.queue = [1], [OSError(errno.EHOSTUNREACH, "No route to host")]
     assert not icmp.answers(PRIMARY, "10.0.1.100", 1, 1.0)
+
+
+@pytest.mark.parametrize(("pause", "seconds"), [(0.0, 0.202), (1.0, 1.138)])
+def test_late_wakeups_do_not_add_up_and_a_pause_causes_no_burst(
+    wire: Wire, settings: Any, monkeypatch: pytest.MonkeyPatch, pause: float, seconds: float
+) -> None:
+    clock = Mock(monotonic=Mock(return_value=0.0))
+
+    def wait(_echo: icmp.Echo, timeout: float) -> bool:
+        clock.monotonic.return_value += timeout + 0.002 + (pause if len(wire.sent) == 1 else 0.0)
+        return False
+
+    monkeypatch.setattr(icmp, "time", clock)
+    monkeypatch.setattr(icmp.Echo, "answered", wait)
+    assert not guard.answers(settings)
+    assert (len(wire.sent), clock.monotonic()) == (16, pytest.approx(seconds, abs=0.001))
 
 
 def test_requests_stay_valid_indefinitely_and_with_any_process_id(wire: Wire, monkeypatch: pytest.MonkeyPatch) -> None:
