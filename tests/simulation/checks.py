@@ -13,8 +13,10 @@ from . import scheduler
 
 DRIFT_CHECK_SECONDS = 66.0
 FIRST_DRY_RUN_SECONDS, DRY_RUN_SECONDS, SCAN_TIMEOUT = 120.0, 360.0, 20.0
-FAILED_TRACE_SECONDS = 7.5  # two addresses, without a reply
-SYNS_PER_READING = 20
+# `evernat trace` starts in 0.2 s, and sends three SYNs to its first server, and half a second later to the others.
+TRACE_SYN_DELAYS = 0.2, 0.5, 0.5, 0.5, 0.5, 0.5
+TRACE_TIMEOUT_SECONDS = 1.5  # after the last SYN
+PARTIAL_SHARE = 20  # while most servers are blocked, one connection in this many gets a reply
 
 
 class DriftCheck:
@@ -57,8 +59,6 @@ class DriftCheck:
 class Path:
     """The clients' counters, `evernat trace`, the attribute `path`, and the interface of UplinkNode."""
 
-    tick = staticmethod(nothing)
-
     def __init__(self, member):
         self.service_id, self._member, self._world = member.service.name, member, member.world
         self._asked = self._answered = 0
@@ -70,20 +70,28 @@ class Path:
     def set(self, verdict):
         self._member.attributes["path"] = verdict.value
 
+    def tick(self):
+        """Let the clients open a connection in each round of the watcher: ten a second, as in the benchmark."""
+        if not (self._member.is_active and self._member.service.targets):
+            return
+        self._asked += 1
+        now = self._world.clock.now
+        is_blocked = self._is_trace_blocked() and now % 80 > 40 and self._asked % PARTIAL_SHARE > 0
+        if self._member.carries_traffic() and now >= self._world.servers_dead_until and not is_blocked:
+            self._answered += 1
+
     def count(self):
-        if self._member.service.targets:
-            self._asked += SYNS_PER_READING
-            if self._member.carries_traffic() and self._world.clock.now >= self._world.servers_dead_until:
-                is_partial = self._is_trace_blocked() and self._world.clock.now % 80 > 40
-                self._answered += 1 if is_partial else SYNS_PER_READING
         return f"asked={self._asked} left={self._asked} answered={self._answered}"
 
     def trace(self):
         if not self._member.is_active:
             return None
-        if not self._passes():
-            scheduler.sleep(FAILED_TRACE_SECONDS)
-        return [] if self._passes() else ["no replies", "fix the path"]
+        for delay in TRACE_SYN_DELAYS:
+            scheduler.sleep(delay)
+            if self._passes():
+                return []
+        scheduler.sleep(TRACE_TIMEOUT_SECONDS)
+        return ["no replies", "fix the path"]
 
     def ask_targets(self, here):
         now = self._world.clock.now

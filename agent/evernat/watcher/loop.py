@@ -16,6 +16,7 @@ import time
 
 from _evernat_core.drift import ELASTIC_IP, ROUTE
 from evernat.egress import condition
+from evernat.watcher.checks.forwarding import NORMAL
 from evernat.watcher.decision import FREE, DetachDetector, Observations, ProbeThresholds, decide
 from evernat.watcher.probes import Probes, pause
 from evernat.watcher.tcp_probe import TcpProbe
@@ -164,8 +165,8 @@ class Watcher:
             self._silent = 0 if here or answers else self._silent + 1
         seen = Observations(here, self._silent, host_answers)
         diagnosis = "" if self.forwarding is None else self.forwarding.diagnosis
-        is_outage = self.forwarding is not None and self.forwarding.is_outage
-        seen.lacks_internet = self.path is not None and self.path.tick(here, diagnosis, answers, is_outage)
+        stage = NORMAL if self.forwarding is None else self.forwarding.stage
+        seen.lacks_internet = self.path is not None and self.path.tick(here, diagnosis, answers, stage)
         seen.is_detached = self.loss.tick(here, answers, host_answers)
         seen.is_partitioned = self.hold_off is not None and self.hold_off.tick(here, answers)
         check_lease = _unclaimed

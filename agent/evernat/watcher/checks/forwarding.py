@@ -30,51 +30,34 @@ if TYPE_CHECKING:
     from evernat.util.log import Log
 
 
-# With the standby's check, a second trace and the failover, these times must add up to less than a minute.
+# The stages of a path failure on the active node.
+NORMAL = "normal"  # there is no diagnosis, and none is expected
+SUSPECTED = "suspected"  # no connection attempt gets a reply, and the trace is taking long
+PARTIAL = "partial"  # a trace has failed, but some clients may get replies
+SILENT = "silent"  # a trace has failed, and no connection attempt has had a reply for a few seconds
+OUTAGE = "outage"  # the same for OUTAGE_SECONDS
+
 INTERVAL_SECONDS = 5.0  # seconds between counter readings
-SILENT_SECONDS = 10.0  # time without a reply to any client that triggers a trace
+RECHECK_SECONDS = 2.5  # the same after a reading with MANY_SYNS, and twice after one with unanswered SYNs
+JITTER_SECONDS = 0.2  # the tolerance for the time between two readings
+SILENT_SECONDS = 5.0  # time without a reply to any client that triggers a trace
 MIN_SYNS = 3  # unanswered SYNs required in that time; a single client sends this many
+# With this many, RECHECK_SECONDS are enough. The fault began up to an interval before the reading that shows it.
+MANY_SYNS = 12
+OUTAGE_SECONDS = 10.0
+SLOW_TRACE_SECONDS = 1.0  # a trace that passes ends sooner, and one without replies takes 4 s
 TRACE_INTERVAL = 20.0  # minimum seconds between traces
 TRACE_SECONDS = 30.0  # timeout for `evernat trace`
 # The output of `evernat-router counters`. `left` counts the connection attempts that were forwarded.
 COUNTERS_PATTERN = re.compile(r"asked=(\d+) left=\d+ answered=(\d+)")
 
-SAMPLE_SECONDS = 2 * INTERVAL_SECONDS  # the baseline uses every second reading, because smaller samples are noisier
+SAMPLE_SECONDS = 2 * INTERVAL_SECONDS  # the baseline skips readings, because smaller samples are noisier
 RECENT_SECONDS = 30.0  # period over which the ratio of replies to attempts is measured
 HISTORY_SECONDS = 600.0  # period over which the usual connection rate is measured
 # An idle period is an anomaly once this many connections should have arrived. By chance, that happens 1 time in 3,000.
 MIN_MISSING_CONNECTIONS = 8.0
 LOW_REPLY_RATIO = 0.75  # replies count as low below this fraction of the expected number
 NOISE_SIGMAS = 3.5  # a change in replies within this many standard deviations is treated as noise
-
-
-class SilenceDetector:
-    """Detector for periods in which no connection attempt gets a reply. No I/O. Times are monotonic seconds."""
-
-    def __init__(self) -> None:
-        self.is_over = True  # the silence has ended: a client got a reply, or there are no counters
-        self.is_silent = False  # the latest result of `take`
-        self._since: float | None = None
-        self._asked = self._answered = 0
-
-    def take(self, counters: str, now: float) -> bool:
-        """Record the counters (totals since the rules were loaded) and return whether a diagnosis is due."""
-        found = COUNTERS_PATTERN.search(counters)
-        if found is None:  # an earlier release's rules have no counters
-            self.is_over, self._since = True, None
-            self.is_silent = False
-            return False
-        asked, answered = map(int, found.groups())
-        is_new = self._since is None or asked < self._asked
-        self.is_over = answered > (0 if is_new else self._answered)
-        if self._since is None or is_new or self.is_over:
-            self._since, self._asked, self._answered = now, asked, answered
-        self.is_silent = now - self._since >= SILENT_SECONDS and asked - self._asked >= MIN_SYNS
-        return self.is_silent
-
-    def forget(self) -> None:
-        """Restart the period after a trace found no problem."""
-        self._since = None
 
 
 class Reading:
@@ -84,6 +67,69 @@ class Reading:
         self.at = at
         self.asked = asked
         self.answered = answered
+
+
+class SilenceDetector:
+    """Detector for periods in which no connection attempt gets a reply. No I/O. Times are monotonic seconds."""
+
+    def __init__(self) -> None:
+        self.is_over = True  # the silence has ended: a client got a reply, or there are no counters
+        self.is_silent = False  # the latest result of `take`
+        self.is_outage = False  # the silence has lasted for OUTAGE_SECONDS
+        self._is_undecided = False  # SYNs have gone unanswered, but not for SILENT_SECONDS yet
+        self._is_busy = False  # the latest reading had MANY_SYNS
+        self._first: Reading | None = None  # of the current period
+        self._last: Reading | None = None
+        self._unanswered_at: float | None = None  # the period's first reading that showed an unanswered SYN
+
+    @property
+    def interval(self) -> float:
+        """The seconds from the latest reading to the next."""
+        return RECHECK_SECONDS if self._is_busy or self._is_undecided else INTERVAL_SECONDS
+
+    def take(self, counters: str, now: float) -> bool:
+        """Record the counters (totals since the rules were loaded) and return whether a diagnosis is due."""
+        found = COUNTERS_PATTERN.search(counters)
+        if found is None:  # an earlier release's rules have no counters
+            self.forget()
+            self.is_over = True
+            self._is_busy = False
+        else:
+            self._record(Reading(now, *map(int, found.groups())))
+        self._evaluate()
+        return self.is_silent
+
+    def forget(self) -> None:
+        """Restart the period after a trace found no problem."""
+        self._first = self._last = self._unanswered_at = None
+
+    def _record(self, seen: Reading) -> None:
+        before = self._last
+        self._last = seen
+        is_first = before is None
+        if before is None or seen.asked < before.asked:  # the latter follows a reload of the rules
+            before = Reading(seen.at, 0, 0)
+            self._first = None
+        self.is_over = seen.answered > before.answered
+        if self._first is None or self.is_over:
+            self._first = seen
+            self._unanswered_at = None
+        syns = 0 if is_first else seen.asked - before.asked
+        self._is_busy = syns >= MANY_SYNS
+        if syns > seen.answered - before.answered and self._unanswered_at is None:
+            self._unanswered_at = seen.at
+
+    def _evaluate(self) -> None:
+        if self._first is None or self._last is None or self._unanswered_at is None:
+            self.is_silent = self.is_outage = self._is_undecided = False
+            return
+        now = self._last.at + JITTER_SECONDS
+        needed = MIN_SYNS if now - self._first.at >= SILENT_SECONDS else MANY_SYNS
+        # On a quiet cluster, the period may have begun long before the first attempt. So one reading is never enough.
+        is_rechecked = now - self._unanswered_at >= RECHECK_SECONDS
+        self.is_silent = is_rechecked and self._last.asked - self._first.asked >= needed
+        self.is_outage = self.is_silent and now - self._first.at >= OUTAGE_SECONDS
+        self._is_undecided = now - self._unanswered_at < SILENT_SECONDS
 
 
 class TrafficBaseline:
@@ -101,7 +147,7 @@ class TrafficBaseline:
         """Record the counters and return whether traffic has changed as it would if clients were blocked."""
         if now < self._due:
             return False
-        self._due = now + SAMPLE_SECONDS - INTERVAL_SECONDS / 2  # tolerates jitter
+        self._due = now + SAMPLE_SECONDS - RECHECK_SECONDS / 2  # tolerates jitter
         self.gets_fewer = self.is_low = False
         found = COUNTERS_PATTERN.search(counters)
         if found is None:  # an earlier release's rules have no counters
@@ -172,7 +218,7 @@ class Forwarding:
         self._log = log
         self._now = now
         self._here: bool | None = None
-        self._due = self._next_trace = 0.0
+        self._due = self._polled_at = self._next_trace = 0.0
         self._silence, self._baseline = SilenceDetector(), TrafficBaseline()
         self._background: Background[list[str]] = Background()
         self._found: list[str] = []
@@ -184,9 +230,14 @@ class Forwarding:
         return self._found[0] if self._found else ""
 
     @property
-    def is_outage(self) -> bool:
-        """Whether a trace has failed and no connection attempt gets a reply. With a mere diagnosis, some may."""
-        return bool(self._found) and self._silence.is_silent
+    def stage(self) -> str:
+        """One of the stages of a path failure, from NORMAL to OUTAGE."""
+        if not self._silence.is_silent:
+            return PARTIAL if self._found else NORMAL
+        if self._found:
+            return OUTAGE if self._silence.is_outage else SILENT
+        is_slow = self._background.thread is not None and self._now() - self._polled_at >= SLOW_TRACE_SECONDS
+        return SUSPECTED if is_slow else NORMAL
 
     def tick(self, here: bool) -> None:
         """Collect the last poll's result and start the next if it is due. `here` is whether this node is active."""
@@ -197,7 +248,9 @@ class Forwarding:
         found = self._background.take(here)
         if found is not None:
             self._found = found
+            self._due = self._polled_at + self._silence.interval
         if here and self._background.thread is None and now >= self._due:
+            self._polled_at = now
             self._due = now + INTERVAL_SECONDS
             silence, baseline, known = self._silence, self._baseline, self._found
             self._background.begin(here, lambda: self.poll(silence, baseline, known))

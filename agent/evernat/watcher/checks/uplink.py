@@ -5,7 +5,8 @@
 The active node has failed if forwarding.py has diagnosed that clients get no replies, or if it reaches none of the
 optional `path_targets`. The nodes then agree through the Pacemaker node attribute `path`:
 
-1. The active node reports FAILING or LOST, and records the failure (state/path_failure.py).
+1. The active node reports FAILING or LOST, and records the failure (state/path_failure.py). To save time, it reports
+   FAILING while the first trace still runs. That alone records and moves nothing.
 2. The standby reports GOOD if standby_path.py finds no objection. With such a record, it first waits (RetryWait).
 3. The active node confirms that it still fails, and releases the service. To a standby with a record, it does so only
    while no client gets replies.
@@ -23,6 +24,7 @@ import time
 from evernat.kernel import netconfig
 from evernat.state import cutover, path_failure
 from evernat.util.background import Background
+from evernat.watcher.checks.forwarding import NORMAL, OUTAGE, SILENT, SUSPECTED
 from evernat.watcher.decision import Verdict
 
 TYPE_CHECKING = False
@@ -55,8 +57,11 @@ NEVER_REACHED_WARNINGS = {
     " keeps the ENI",
 }
 
-INTERVAL_SECONDS = 2.0  # seconds between the starts of two rounds of probes
-IDLE_SECONDS = 4.0  # the same without `path_targets`, while the active node reports no failure
+INTERVAL_SECONDS = 2.0  # seconds between the starts of two rounds
+URGENT_SECONDS = 0.5  # the same without `path_targets`, while the active node waits for the standby's first check
+URGENT_PERIOD_SECONDS = 10.0  # the longest time for that, from the first sign of the failure
+# The least time from that sign to a release. Two traces take longer, unless this node rejects their packets.
+MIN_FAILURE_SECONDS = 6.5
 FAILING_ROUNDS = 2  # consecutive failures before the active node reports FAILING, so that the standby is ready in time
 # An outage that affects both nodes must cause no failover. The standby therefore stops reporting GOOD long before the
 # active node would release the ENI, and is slow to report GOOD again.
@@ -255,7 +260,8 @@ class UplinkCheck:
         self._fails_over = fails_over
         self._here: bool | None = None
         self._diagnosis = ""
-        self._is_outage = False
+        self._stage = NORMAL
+        self._failing_since = math.inf  # when a trace first raised a suspicion or gave a diagnosis
         self._due = 0.0
         self._background: Background[Round] = Background()
         self._last: Round | None = None  # since this node became active or standby
@@ -270,14 +276,13 @@ class UplinkCheck:
     def may_fail_back(self) -> bool:
         return self._last is not None and not self._last.has_failed and self._health.value != LOST
 
-    def tick(self, here: bool, diagnosis: str = "", peer_is_active: bool = False, is_outage: bool = False) -> bool:
+    def tick(self, here: bool, diagnosis: str = "", peer_is_active: bool = False, stage: str = NORMAL) -> bool:
         """Return whether this node is releasing the service or has just done so.
 
         diagnosis: why the active node's clients get no replies, or "".
-        is_outage: that applies to all of them.
+        stage: how far that failure has got, as defined in forwarding.py.
         """
         now = self._now()
-        self._is_outage = is_outage
         self._health.place(here, now)
         if peer_is_active and not here:
             self._health.end_release()
@@ -288,15 +293,27 @@ class UplinkCheck:
             self._has_logged_stay = False
         if diagnosis != self._diagnosis:  # record it before an operator can react to it
             self._diagnosis, self._due, self._recheck = diagnosis, now, Recheck()
+        self._set_stage(stage, now)
         result = self._background.take(here)
         if result is not None:
             self._handle_round(here, result, now)
         if self._background.thread is None and now >= self._due:
-            is_busy = self._ask or diagnosis or (self._last and self._last.is_asked)
-            self._due = now + (INTERVAL_SECONDS if is_busy else IDLE_SECONDS)
+            self._due = now + self._interval(now)
             self._background.begin(here, lambda: self._run(here))
         self.attribute.tick()
         return self._health.is_giving_up(now)
+
+    def _set_stage(self, stage: str, now: float) -> None:
+        if stage == SUSPECTED and self._stage != SUSPECTED and not self._ask:
+            self._due = now
+        self._stage = stage
+        is_failing = self._is_diagnosed or self._is_suspected
+        self._failing_since = min(self._failing_since, now) if is_failing else math.inf
+
+    def _interval(self, now: float) -> float:
+        """Return the seconds until the next round. With targets, the rounds also measure the length of a failure."""
+        is_urgent = self._failing_since <= now < self._failing_since + URGENT_PERIOD_SECONDS
+        return URGENT_SECONDS if is_urgent and not self._ask else INTERVAL_SECONDS
 
     def _run(self, here: bool) -> Round:
         try:
@@ -313,7 +330,7 @@ class UplinkCheck:
     def _check_active(self, result: Round) -> None:
         diagnosis, lacks_targets = self._diagnosis, result.answered is False
         if not (diagnosis or lacks_targets):
-            if result.has_failed and self._has_recovered(result):
+            if result.has_failed and self._stage != SUSPECTED and self._has_recovered(result):
                 path_failure.clear(self._node.service_id)
                 result.has_failed = False
                 self._log("notice", action="path", reason="client traffic passes on this node again")
@@ -336,19 +353,29 @@ class UplinkCheck:
     def _decide_release(self, result: Round, lacks_targets: bool) -> None:
         node, now = self._node, self._now()
         is_confirmed = lacks_targets and self._health.may_give_up(now)
-        is_suspected = self._is_diagnosed and self._health.may_give_up(now, is_diagnosed=True)
+        needs_trace = self._is_diagnosed and self._health.may_give_up(now, is_diagnosed=True)
         has_asked = self.attribute.settled in (LOST, FAILING)
-        if not ((is_confirmed or is_suspected) and has_asked and node.peer_state() == GOOD) or node.is_maintained():
+        if not ((is_confirmed or needs_trace) and has_asked and node.peer_state() == GOOD) or node.is_maintained():
             return
-        if not self._is_outage and node.has_peer_failed():
-            result.stays = True
+        if self._stage != OUTAGE and node.has_peer_failed():
+            result.stays = self._stage != SILENT  # which is about to become an outage
             return
-        # The diagnosis may be from a shared outage that has just ended.
-        result.releases = is_confirmed or (bool(node.trace()) and node.peer_state() == GOOD and node.has_standby())
+        result.releases = is_confirmed or self._confirm_diagnosis()
+
+    def _confirm_diagnosis(self) -> bool:
+        """Trace again after the standby's check, because the diagnosis may be from a shared outage that has ended."""
+        node = self._node
+        if not node.trace() or self._now() - self._failing_since < MIN_FAILURE_SECONDS:
+            return False
+        return node.peer_state() == GOOD and node.has_standby()
 
     @property
     def _is_diagnosed(self) -> bool:
         return self._fails_over and bool(self._diagnosis)
+
+    @property
+    def _is_suspected(self) -> bool:
+        return self._fails_over and self._stage == SUSPECTED
 
     def _check_standby(self, result: Round) -> None:
         peer_state = self._node.peer_state()
@@ -395,7 +422,7 @@ class UplinkCheck:
             self._has_logged_stay = False
 
     def _active_state(self) -> int | None:
-        is_failing = self._is_diagnosed or self._health.is_failing
+        is_failing = self._is_diagnosed or self._is_suspected or self._health.is_failing
         return FAILING if is_failing and self._health.value != LOST else self._health.value
 
     def _standby_state(self, result: Round) -> int | None:

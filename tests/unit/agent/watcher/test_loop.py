@@ -50,7 +50,7 @@ def test_each_component_gets_the_observations_of_a_round(here: bool, answers: bo
     loop.probes.configure_mock(**{"is_here.return_value": here, "ask.return_value": (answers, True)})
     loop.round(time.monotonic())
     told = {name: part.tick.call_args.args for name, part in parts.items()}
-    assert told.pop("path") == (here, loop.forwarding.diagnosis, answers, loop.forwarding.is_outage)
+    assert told.pop("path") == (here, loop.forwarding.diagnosis, answers, loop.forwarding.stage)
     assert told == {name: (here,) if name in LOOKS else (here, answers) for name in told}
 
 

@@ -111,7 +111,7 @@ class Cluster:
                 self.active.answered += self.active.some_clients_work and self.time % 8 == 0
             for node in (self.a, self.b):
                 here = node is self.active
-                releases = node.path.tick(here, node.forwarding.diagnosis, False, node.forwarding.is_outage)
+                releases = node.path.tick(here, node.forwarding.diagnosis, False, node.forwarding.stage)
                 node.forwarding.tick(here)
                 node.failback.tick(here, not here, node is self.a and node.path.may_fail_back)
                 if self.can_move and (releases if here else node.failback.attribute.written):
