@@ -29,7 +29,8 @@ BLACKHOLE_METRIC = 9999  # high, so that the blackhole route applies only withou
 INTERNET_MTU = 1500  # the MTU of an internet gateway; inside the VPC it is 9001
 IPV4_SYSCTL_DIR = "/proc/sys/net/ipv4"
 # A dummy address for an ENI that stays attached while its node is the standby. It preserves the link's routes, which
-# the kernel would delete when the last address is removed.
+# the kernel would delete when the last address is removed. Without any address, the reverse path filter also drops
+# the packets that arrive on the link, even in loose mode.
 PLACEHOLDER_ADDRESS = "169.254.69.69"
 UDEV_SECONDS = 1.0  # maximum wait for udev to rename a link; that takes a few ms, and the old name also works
 RENAME_ATTEMPTS = 5  # maximum attempts to read or configure a link if udev renames it meanwhile
@@ -338,6 +339,10 @@ def _configure(kernel: Netlink, config: LinkConfig, link: Link, links: list[Link
     config.adopt(kernel, link)
     kernel.add_address(Address(link.index, str(config.ip), 32))
     kernel.set_link(link.index, up=True)
+    _add_routes(kernel, config, link)
+
+
+def _add_routes(kernel: Netlink, config: LinkConfig, link: Link) -> None:
     network, prefix = config.subnet
     kernel.replace_route(Route(config.table, network, prefix, index=link.index, source=config.source))
     internet = Route(
@@ -346,15 +351,46 @@ def _configure(kernel: Netlink, config: LinkConfig, link: Link, links: list[Link
     kernel.replace_route(internet)
 
 
+def is_unprepared_standby(mac: str, ip: str) -> bool:
+    """Return whether a permanently attached ENI lacks the placeholder or the routes that a stop leaves behind.
+
+    `ip` is a NAT address, whose routing rule names the ENI's table. A link with any other address is the resource
+    agent's concern, and one that was taken down after its configuration stays down. Raises OSError.
+    """
+    with Netlink() as kernel:
+        link = find_link(mac, kernel.links())
+        if link is None:
+            return False
+        addresses = [each.ip for each in kernel.addresses() if each.index == link.index]
+        if not addresses:
+            return True
+        if addresses != [PLACEHOLDER_ADDRESS] or not link.up:
+            return False
+        tables = [rule.table for rule in kernel.rules() if rule.plain and rule.source == ip]
+        routes = (route for table in tables for route in kernel.routes(table))
+        return not any(route.prefix == 0 and route.index == link.index for route in routes)
+
+
+def add_standby_routes(config: LinkConfig) -> None:
+    """Add the routes of a permanently attached ENI whose link is up. Raises OSError.
+
+    Without a route back from the NAT address, the reverse path filter counts the peer's probes as martians.
+    """
+    with Netlink() as kernel:
+        link = find_link(config.mac, kernel.links())
+        if link is not None:
+            _add_routes(kernel, config, link)
+
+
 def open_standby_link(mac: str) -> None:
-    """Bring up a permanently attached ENI that no start has configured yet.
+    """Configure a permanently attached ENI that has no address, whether its link is down or another tool brought it up.
 
     Client packets that are routed to the standby then reach the tunnel to the active node. Raises OSError.
     """
     with Netlink() as kernel:
         links = kernel.links()
         link = find_link(mac, links)
-        if link is not None and not link.up and all(each.index != link.index for each in kernel.addresses()):
+        if link is not None and all(each.index != link.index for each in kernel.addresses()):
             from evernat.kernel import udev
 
             udev.wait_until_named(link, Deadline(UDEV_SECONDS))

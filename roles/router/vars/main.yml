@@ -49,10 +49,11 @@ __router_protect_rules: >-
   while read -r rule; do ip rule add priority $rule protocol kernel && ip rule del priority $rule; done
 # Remove all addresses and routes from the ENI for client traffic. networkd may still be applying cloud-init's configuration and leave an address
 # there, which Pacemaker would take for a half-started resource. Skipped once evernat-router.service runs, because the node may then be active.
+# With Elastic IP failover, leave the link down, as after a boot, so that it receives nothing until the cluster has configured it.
 __router_flush_links: >-
   systemctl --quiet is-active evernat-router.service || { sleep 2;
   for link in $(ip -oneline link | grep -iE "{{ __router_macs | join("|") }}" | cut -d : -f 2 | cut -d @ -f 1);
-  do ip address flush dev $link; ip route flush dev $link; done; }
+  do ip address flush dev $link; ip route flush dev $link;{{ ' ip link set $link down;' if __router_wanted.services else '' }} done; }
 # A wrapper script that runs a command and then reloads the NAT rules. It wraps the commands of Debian's firewall services listed below.
 __router_around: /usr/local/sbin/evernat-around
 __router_other_services:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 import re
+import time
 
 import pytest
 
@@ -21,6 +22,18 @@ def test_three_values_and_the_failover_method_are_enough(pair: PairUnderTest) ->
     assert json.loads(pair.lab.pair_file.read_text()).keys() - {"provision_failover"} == NEEDED
     with pair.traffic() as traffic:
         assert traffic.stop().connects_failed == 0
+
+
+def filtered_packets(pair: PairUnderTest) -> int:
+    """Return the number of packets that the standby's reverse path filter has dropped."""
+    names, values = pair.run(pair.standby, "grep", "^TcpExt:", "/proc/net/netstat").splitlines()
+    return int(values.split()[names.split().index("IPReversePathFilter")])
+
+
+def test_the_pings_of_the_active_node_are_no_martians_on_the_new_standby(pair: PairUnderTest) -> None:
+    before = filtered_packets(pair)
+    time.sleep(1.0)  # ten pings
+    assert filtered_packets(pair) == before
 
 
 def standard_output(pair: PairUnderTest, playbook: str, as_json: bool = False) -> str:
