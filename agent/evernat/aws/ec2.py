@@ -104,7 +104,7 @@ class Ec2:
         return interface
 
     def attach(self, interface_id: str, instance_id: str, device_index: int, timeout: float) -> str:
-        root, _unused = self._call(_attach_parameters(interface_id, instance_id, device_index), timeout)
+        root, _unused = self._call(attach_call(interface_id, instance_id, device_index), timeout)
         return responses.required(root, "attachmentId")
 
     def detach(self, attachment_id: str, force: bool, timeout: float) -> None:
@@ -115,7 +115,7 @@ class Ec2:
 
     def may_attach(self, interface_id: str, instance_id: str, device_index: int, timeout: float) -> None:
         """Dry-run an attach. Raises ApiError unless it is permitted."""
-        self._dry_run(_attach_parameters(interface_id, instance_id, device_index), timeout)
+        self._dry_run(attach_call(interface_id, instance_id, device_index), timeout)
 
     def may_detach(self, attachment_id: str, timeout: float) -> None:
         """Dry-run a detach. Raises ApiError unless it is permitted."""
@@ -231,7 +231,7 @@ def describe_interface_call(interface_id: str, private_ip: str, mac: str = "") -
     return parameters
 
 
-def _attach_parameters(interface_id: str, instance_id: str, device_index: int) -> dict[str, str]:
+def attach_call(interface_id: str, instance_id: str, device_index: int) -> dict[str, str]:
     return {
         "Action": "AttachNetworkInterface",
         "NetworkInterfaceId": interface_id,

@@ -10,6 +10,7 @@ or restart anything.
 from __future__ import annotations
 
 MANAGED_BY_FILE = "/etc/evernat/managed_by"
+AUTOSCALING_UNIT_FILE = "/etc/systemd/system/evernat-group.service"  # exists if Auto Scaling replaces lost nodes
 SITE, CONFIGURE, TERRAFORM = "site", "configure", "terraform"
 TOOLS = (SITE, CONFIGURE, TERRAFORM)
 

@@ -86,12 +86,12 @@ def tracked_flows(pair: PairUnderTest) -> Iterator[None]:
 
 
 @contextmanager
-def missing_permission(pair: PairUnderTest) -> Iterator[None]:
+def missing_permission(pair: PairUnderTest, action: str = "") -> Iterator[None]:
     iam = pair.lab.client("iam")
-    policy, action = PERMISSIONS[pair.topology]
+    policy, failover_action = PERMISSIONS[pair.topology]
     role = {"RoleName": f"nat-{pair.lab.aws.settings.region}", "PolicyName": policy}
     before = json.dumps(iam.get_role_policy(**role)["PolicyDocument"])
-    iam.put_role_policy(**role, PolicyDocument=before.replace(action, "ec2:AttachVolume"))
+    iam.put_role_policy(**role, PolicyDocument=before.replace(action or failover_action, "ec2:AttachVolume"))
     try:
         yield
     finally:
@@ -203,6 +203,14 @@ def test_verify_names_each(pair: PairUnderTest, where: str) -> None:
 )
 def test_verify_names_one_alone(pair: PairUnderTest, name: str) -> None:
     check_named(pair, [name])
+
+
+@BOTH
+def test_a_permission_that_only_a_recovery_needs_is_a_warning_until_it_is_granted(pair: PairUnderTest) -> None:
+    with missing_permission(pair, "ec2:DescribeInstanceStatus"):
+        output = " ".join(pair.playbook("verify").output.split())
+    assert output.count("lacks permissions that a recovery needs: ec2:DescribeInstanceStatus. Fix:") == 2
+    assert "permissions" not in pair.playbook("verify").output
 
 
 def check_named(pair: PairUnderTest, names: list[str]) -> None:

@@ -3,7 +3,7 @@
 """The thorough form (OCF check level 10) of the `eni` resource agent's `validate-all` action.
 
 The agent moves an ENI to the active node. This action checks that this node can forward traffic, that the ENI matches
-the resource's parameters, and that the node's IAM role may attach and detach it.
+the resource's parameters, and that the node's IAM role may attach and detach it. For level 20, see permissions.py.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from evernat.aws import denials, ec2
 from evernat.kernel import netconfig
 from evernat.pacemaker import ocf
 from evernat.pacemaker.ocf import Call, Failure
+from evernat.resources import permissions
 from evernat.resources.dependencies import Dependencies
 
 if TYPE_CHECKING:
@@ -24,7 +25,23 @@ if TYPE_CHECKING:
 
 def validate(call: Call, deps: Dependencies | None = None) -> int:
     """Run the checks without changing anything (DryRun). Return 0 or raise Failure."""
-    deps = deps or Dependencies(call.settings)
+    with permissions.listed_afterwards(call, lambda audit: _check_permissions(audit, call.settings)):
+        return _check_failover(call, deps or Dependencies(call.settings))
+
+
+def _check_permissions(audit: permissions.Audit, settings: Settings) -> None:
+    """Test the calls of a failover, and those of a node that boots alone or has lost the ENI to an unreachable peer."""
+    permissions.check_instance_status(audit)
+    audit.write(ec2.attach_call(settings.interface_id, audit.own_id, settings.device_index))
+    audit.release(
+        "DetachNetworkInterface",
+        "AttachmentId",
+        "DescribeNetworkInterfaces",
+        lambda timeout: _attachment_id(audit.ec2.describe(settings.interface_id, timeout)),
+    )
+
+
+def _check_failover(call: Call, deps: Dependencies) -> int:
     interface_id = call.settings.interface_id
     try:
         missing = netconfig.missing_for_start(call.settings.link_config())

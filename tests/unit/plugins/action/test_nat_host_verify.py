@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from ansible_collections.evernat.aws.plugins.action.nat_host_verify import ActionModule
 
 from tests.support.plugins.fake_host import action, said
@@ -31,6 +32,19 @@ def test_a_finding_fails_the_task() -> None:
         "failed": True,
         "msg": "nat-a: the data path: a rule is missing The client routes were not changed.",
     }
+
+
+@pytest.mark.parametrize("rc", [0, 1])
+def test_the_missing_permissions_of_all_egress_ips_are_one_warning_even_beside_a_finding(
+    monkeypatch: pytest.MonkeyPatch, rc: int
+) -> None:
+    agents = [{"what": "move", "agent": "eip", "instance": name, "parameters": {}} for name in ("a", "b", "older")]
+    monkeypatch.setitem(VARIABLES, "asked", {**QUESTIONS, "agents": agents, "ocf": "/usr/lib/ocf"})
+    answers = {"a": said('{"denied": ["ec2:B", "ec2:A"]}', rc=rc), "b": said('{"denied": ["ec2:C", "ec2:A"]}')}
+    result = verified({"answers": {**answers, "older": said()}})
+    (warning,) = result["warnings"]
+    assert "nat-a: the IAM role lacks permissions that a recovery needs: ec2:A, ec2:B, ec2:C. Fix: " in warning
+    assert result.get("failed", False) == bool(rc)
 
 
 def test_each_finding_has_a_line() -> None:
