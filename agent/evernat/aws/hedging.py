@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     Refresh = Callable[[Mapping[str, str], float], Mapping[str, str]]
 
 HEDGE_SECONDS = (1.5, 15.0)  # the shortest and longest wait for a response before the request is repeated
+MAX_OPEN_ATTEMPTS = 3  # of one call
 LATENCY_FACTOR = 1.5  # a response is overdue after this multiple of the latest latency
 LATENCY_VALID_SECONDS = 30.0  # an older measurement says nothing about the next call
 # The caller wakes up every POLL_SECONDS. If that takes PAUSED_SECONDS, the node was paused.
@@ -87,7 +88,7 @@ class HedgedEc2:
 
     ec2: the first connection. `connect` opens the others.
     refresh: returns the parameters for a repetition, given the seconds since the first attempt.
-    is_wanted: is asked before each repetition. False cancels the call.
+    is_wanted: is asked before each repetition, and before the caller's retry after an error. False cancels the call.
     """
 
     def __init__(
@@ -106,10 +107,13 @@ class HedgedEc2:
         self._health = health
         self._refresh = refresh
         self._is_wanted = is_wanted
+        self._has_failed = False  # the latest call
         self._min_delay, self._max_delay = delays
 
     def ask(self, parameters: Mapping[str, str], timeout: float) -> Element:
         """Call an API action and return the first response. Raise ApiError."""
+        if self._has_failed and not self._is_wanted():
+            raise ApiError("Canceled", "the failed call is no longer needed")
         try:
             attempt = self._race(parameters, timeout)
             self.clock_error = attempt.ec2.clock_error
@@ -117,9 +121,11 @@ class HedgedEc2:
             if isinstance(attempt.outcome, Exception):
                 raise attempt.outcome
         except ApiError as error:
+            self._has_failed = True
             if error.lost or error.busy:
                 self._health.record_error(error.lost)
             raise
+        self._has_failed = False
         self._health.record_latency(time.monotonic() - attempt.sent_at)
         return attempt.outcome
 
@@ -140,10 +146,12 @@ class HedgedEc2:
     def _race(self, parameters: Mapping[str, str], timeout: float) -> _Attempt:
         """Send the request, repeat it while it is overdue, and return the attempt that ends first.
 
-        Only the first and the latest attempt stay open. Otherwise they would all reach EC2 at the end of an outage.
+        Only three attempts stay open, or they would all reach EC2 at the end of an outage: the first, the second for a
+        slow EC2 that has lost the first, and the latest.
         """
         finished: queue.SimpleQueue[_Attempt] = queue.SimpleQueue()
-        first = latest = self._send(parameters, timeout, finished)
+        first = self._send(parameters, timeout, finished)
+        attempts = [first]
         now, winner = first.sent_at, None
         end, delay = now + timeout, min(self._health.overdue_after(self._min_delay), self._max_delay)
         repeat_at = end if isinstance(parameters, Unhedged) else now + delay
@@ -153,9 +161,9 @@ class HedgedEc2:
                 if not self._is_wanted():
                     error = ApiError("Canceled", "the unanswered call is no longer needed")
                     break
-                if latest is not first:
-                    latest.abort()
-                latest = self._send(self._refresh(parameters, now - first.sent_at), end - now, finished)
+                if len(attempts) == MAX_OPEN_ATTEMPTS:
+                    attempts.pop().abort()
+                attempts.append(self._send(self._refresh(parameters, now - first.sent_at), end - now, finished))
                 repeat_at = now + max(delay, 2 * self._min_delay)
             with contextlib.suppress(queue.Empty):
                 attempt = finished.get(timeout=min(POLL_SECONDS, repeat_at - now, end - now))
@@ -165,14 +173,14 @@ class HedgedEc2:
                 winner = None
                 error = ApiError("Timeout", "this node was paused during the call, so the response may be out of date")
                 break
-        for attempt in (first, latest):
+        for attempt in attempts:
             if attempt is not winner:
                 attempt.abort()
         if winner is None:
             raise error
         if winner is not first:
             self._health.record_error(is_lost=True)
-        elif latest is not first and isinstance(first.outcome, Exception):
+        elif len(attempts) > 1 and isinstance(first.outcome, Exception):
             self._health.record_abandoned()
         return winner
 

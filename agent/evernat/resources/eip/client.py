@@ -46,6 +46,8 @@ MAX_SKEW_SECONDS = 2.0
 MILLISECOND = 0.001
 # While waiting for a mark to appear, pause between reads for 20% of the elapsed time, but for at least 0.2 s.
 MIN_PAUSE_SECONDS, PAUSE_FRACTION = 0.2, 0.2
+# After this long, an older mark of this node is less likely a stale read than a write that arrived out of order.
+REORDERED_SECONDS = 3.0
 MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.05, 0.7  # backoff range in seconds; short, because NAT may be down
 EAGER_TRIES = 8  # retry writing a claim this often before the backoff grows, as the peer may be about to read it
 
@@ -91,7 +93,8 @@ class Client:
         end, marked_at = time.monotonic() + timeout, time.time()
         mark = claim_tags.mark(self.allocation_id, instance_id, marked_at)
         self.ask(mark, timeout)
-        written, peer_marks = time.monotonic(), set()
+        written = time.monotonic()
+        replaced_marks = set()
         while True:
             lag = time.monotonic() - written  # excludes the latency of the read, which is not staleness
             seen = self.call_with_retries(self._describe, end - time.monotonic())
@@ -101,8 +104,10 @@ class Client:
             pause = max(MIN_PAUSE_SECONDS, lag * PAUSE_FRACTION)
             if lag >= responses.STALE_SECONDS or time.monotonic() + pause >= end:
                 raise ApiError("Timeout", f"for {lag:.0f} s, EC2 returned only stale data")
-            if age is None and seen.mark and seen.mark not in peer_marks:  # the peer may have overwritten ours
-                peer_marks.add(seen.mark)
+            is_peers = age is None
+            may_be_overwritten = bool(seen.mark) and (is_peers or lag >= REORDERED_SECONDS)
+            if may_be_overwritten and seen.mark not in replaced_marks:
+                replaced_marks.add(seen.mark)
                 self.ask(mark, end - time.monotonic())
             else:
                 time.sleep(pause)

@@ -41,17 +41,17 @@ def test_a_slow_response_is_used_and_is_no_error(hanging):
     assert (health.errors, health.latency > 0) == (0, True)
 
 
-def test_only_two_attempts_stay_open(hanging):
+def test_only_the_first_two_attempts_and_the_latest_stay_open(hanging):
     opened = []
 
     def connect():
-        assert all(each.server.retire.called for each in opened)
+        assert [each.server.retire.called for each in opened] == [False, True, True][: len(opened)]
         assert not hanging.server.retire.called
         opened.append(Mock(ask=hanging.ask) if len(opened) < 3 else Mock())
         return opened[-1]
 
     HedgedEc2(hanging, connect, ApiHealth(), DELAYS).ask(READ, 60)
-    assert (hanging.server.retire.called, opened[-1].server.retire.called) == (True, False)
+    assert [each.server.retire.called for each in (hanging, *opened)] == [True, True, True, True, False]
 
 
 def test_a_call_that_is_no_longer_wanted_is_closed_instead_of_repeated(hanging):
@@ -60,6 +60,22 @@ def test_a_call_that_is_no_longer_wanted_is_closed_instead_of_repeated(hanging):
     with pytest.raises(ApiError, match="Canceled"):
         Client(ec2, "eipalloc-1").claim("i-1", 12)
     assert (hanging.server.retire.called, connect.called) == (True, False)
+
+
+def test_a_call_that_is_no_longer_wanted_is_not_retried_after_an_error():
+    throttled = Mock(clock_error=0.0, **{"ask.side_effect": ApiError("RequestLimitExceeded")})
+    ec2 = HedgedEc2(throttled, Mock(), ApiHealth(), (60, 60), is_wanted=lambda: False)
+    with pytest.raises(ApiError, match="Canceled"):
+        Client(ec2, "eipalloc-1").claim("i-1", 12)
+    assert throttled.ask.call_count == 1
+
+
+@pytest.mark.parametrize(("seconds", "calls"), [(0, 1), (12, 2)], ids=["withdrawal", "wrong clock"])
+def test_a_canceled_claim_can_still_be_shortened(seconds, calls):
+    connection = Mock(clock_error=-60.0)
+    ec2 = HedgedEc2(connection, Mock(), ApiHealth(), (60, 60), is_wanted=lambda: False)
+    Client(ec2, "eipalloc-1").claim("i-1", seconds)
+    assert connection.ask.call_count == calls
 
 
 def test_a_canceled_request_is_not_sent_once_its_connection_opens():

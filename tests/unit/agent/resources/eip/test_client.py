@@ -81,6 +81,21 @@ def test_a_mark_of_a_moment_ago_is_not_taken_for_the_new_one(clock: VirtualClock
     assert Client(ec2, EIP).describe_consistent(A, 10.0).claim == "i-other 7"
 
 
+def test_a_mark_is_repeated_if_an_older_one_of_the_same_node_overwrites_it(clock: VirtualClock) -> None:
+    """The watcher and a start both write marks, and EC2 may carry them out in any order."""
+    ec2: Any = StaleEc2(clock, 0.0)
+    late = [claim_tags.mark(EIP, A, clock.time() - 1)]
+
+    def ask(parameters: dict[str, str], timeout: float) -> Any:
+        if parameters["Action"] == "DescribeAddresses" and late:
+            ec2.ask(late.pop(), timeout)
+        return ec2.ask(parameters, timeout)
+
+    began = clock.now()
+    Client(Mock(ask=ask), EIP).describe_consistent(A, 30.0)
+    assert 3.0 <= clock.now() - began < 4.5  # any sooner, ordinary stale reads would cause extra writes
+
+
 def test_answers_that_stay_old_are_given_up_in_time(clock: VirtualClock) -> None:
     ec2: Any = StaleEc2(clock, 60.0)
     began = clock.now()
