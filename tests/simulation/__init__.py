@@ -15,4 +15,5 @@ scenario.py   the faults, and how a seed selects them
 injector.py   what each fault does
 world.py      runs a scenario
 rules.py      what must hold
+sweep.py      puts a second fault at each step of a move, and limits the downtime
 """

@@ -8,6 +8,7 @@ from plugins.module_utils._evernat_core import bypass
 from tests.simulation.ec2 import DELETED, FOREIGN, NAT64_PREFIX
 
 BOOT_SECONDS = 5.0  # from the kernel's start until the watcher runs
+MONITOR_SECONDS = 5.0  # the interval of the watcher's monitor
 ROUTE_ACTIONS = ("DescribeRouteTables", "ReplaceRoute", NAT64_PREFIX)  # a node can keep its lease without these
 
 
@@ -95,12 +96,11 @@ class Injector:
 
     def kill_watcher(self, node, _fault):
         """Kill the daemon. The next monitor replaces it."""
-        seconds = self.world.dice.uniform(0.5, 5.0)
-        for member in node.members.values():
-            if member.watcher is not None:
-                member.watcher.is_alive = False
-                member.start_watcher(seconds)
-        return self._impair(node, seconds)
+        return self._restart_watchers(node, self.world.dice.uniform(0.5, MONITOR_SECONDS))
+
+    def replace_watcher(self, node, _fault):
+        """Replace the daemon at once, as a monitor does with one that seems to hang."""
+        return self._restart_watchers(node, 0.0)
 
     def operator_frees_address(self, node, _fault):
         self._service(node).associate("")
@@ -146,6 +146,13 @@ class Injector:
 
     def _service(self, node):
         return self.world.services.get(node.name) or self.world.services["a"]
+
+    def _restart_watchers(self, node, seconds):
+        for member in node.members.values():
+            if member.watcher is not None:
+                member.watcher.is_alive = False
+                member.start_watcher(seconds)
+        return self._impair(node, seconds)
 
     def _cut(self, names, fault, *traffic):
         self.world.cuts.append((self.clock.now + fault.seconds, names, traffic))

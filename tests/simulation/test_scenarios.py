@@ -81,6 +81,15 @@ def test_a_partition_at_the_end_of_a_switchover_moves_nothing_back(seconds):
     assert world.services["a"].moves == 1, describe(world)
 
 
+@pytest.mark.parametrize("gap", [0.1, 0.25, 0.7])
+@pytest.mark.parametrize("seconds", [3.25, 3.5, 3.75])
+def test_lost_probes_before_that_partition_move_nothing_back(seconds, gap):
+    loss = Fault("link cut", seconds=gap, after=6.5)
+    faults = Fault("switchover"), loss, Fault("partition", seconds=8, after=seconds)
+    world = World(Scenario(faults, effect_at=0.9, propagation=0.5, profile="adverse"))
+    assert world.services["a"].moves == 1, describe(world)
+
+
 def test_a_lone_node_restarts_without_ec2():
     outage = Fault("api", "a", FOREVER, failure="unreachable")
     assert downtime(Fault("crash", "b"), outage, Fault("kill agent", after=30)) < 2.5

@@ -16,6 +16,7 @@ HELD = "held"  # EC2 last reported the Elastic IP on this node. A stop does not 
 PEER_UP = "peer-up"  # the peer replies only on its primary address. Content: the primary addresses of both nodes.
 LEAVING = "leaving"  # this node is the source of an unfinished switchover
 ARRIVING = "arriving"  # this node is the target of an unfinished switchover. Content: the name of the source.
+RETURNING = "returning"  # the target of a switchover is handing the Elastic IP back
 UNCLAIMED = "unclaimed"  # the watcher has found no lease of the peer since it lost contact
 UNRENEWED = "unrenewed"  # it has found that by waiting for a renewal, because no read could be proven fresh
 # The watcher's parameters that a move needs. Adding them to the resource would make Pacemaker restart it.

@@ -377,6 +377,30 @@
 
 - mutant: a switchover does not wait for its effect
   file: agent/evernat/resources/eip/migrate.py
-  old: "settled = _wait_for_effect(call, mover, arrival)"
+  old: "settled = _wait_for_effect(call, mover, arrival, deps.answers)"
   new: "settled = 0.0"
   test: tests/simulation/test_seeds.py::test_random_faults_break_no_rule
+
+- mutant: the source of a switchover checks its address before it writes a lease, so the standby takes it from a live node
+  file: agent/evernat/watcher/partition/claims.py
+  old: "has_expired = now >= self._ownership.confirmed_until"
+  new: 'has_expired = now >= self._ownership.confirmed_until or (Flag(self._service_id, "leaving").is_set() and not self._contact.is_intact)'
+  test: tests/simulation/test_second_faults.py::test_a_live_source_keeps_its_address_in_a_partition_after_migrate_to
+
+- mutant: the target of a switchover takes the address before the source has detected it
+  file: agent/evernat/resources/eip/migrate.py
+  old: "deps.clock.sleep(NOTICE_SECONDS)"
+  new: "pass"
+  test: tests/simulation/test_second_faults.py::test_the_source_writes_no_lease_if_the_target_fails_as_soon_as_it_has_the_address
+
+- mutant: the target of a switchover writes a lease while it returns the address
+  file: agent/evernat/resources/eip/switchover_mover.py
+  old: "returning.set()"
+  new: "pass"
+  test: tests/simulation/test_second_faults.py::test_the_target_writes_no_lease_if_the_source_fails_after_a_rollback
+
+- mutant: a target that could not return the address writes no lease
+  file: agent/evernat/resources/eip/switchover_mover.py
+  old: "returning.clear()"
+  new: "pass"
+  test: tests/simulation/test_second_faults.py::test_a_target_that_cannot_return_the_address_keeps_it_in_a_partition

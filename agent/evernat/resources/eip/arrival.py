@@ -133,11 +133,11 @@ class Arrival:
         failed = f"{tally.attempts - tally.successes} of {tally.attempts} test connections"
         return f"the traffic did not arrive within {until.spent():.0f} s: {failed} to {address_of(self._url)[0]} failed"
 
-    def wait_until_gone(self, since_move: float, until: Deadline) -> None:
-        """Wait until a rollback has taken effect, which takes as long as the move did."""
-        while until.left() > 0 and may_have_traffic(
-            since_move + until.spent(), until.spent(), time.monotonic() - self._connected_at
-        ):
+    def wait_until_gone(self, since_move: float, until: Deadline, is_source_up: Callable[[], bool]) -> None:
+        """Wait until a rollback has taken effect, which takes as long as the move did, or the source has failed."""
+        while until.left() > 0 and is_source_up():
+            if not may_have_traffic(since_move + until.spent(), until.spent(), time.monotonic() - self._connected_at):
+                return
             self._connect()
             time.sleep(POLL_INTERVAL)
 

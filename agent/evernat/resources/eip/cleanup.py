@@ -39,6 +39,11 @@ def record_switchover(call: Call) -> None:
             file.write(source)
 
 
+def is_pending(service_id: str) -> bool:
+    """Return whether a switchover to this node has ended so recently that `clear` has not followed."""
+    return os.path.exists(SOURCE_NODE_FILE.format(service_id))
+
+
 def clear(call: Call) -> None:
     """Refresh the source node's resource history, once, CLEANUP_DELAY_SECONDS after a switchover."""
     path = SOURCE_NODE_FILE.format(call.settings.service_id)

@@ -22,20 +22,28 @@ from evernat.pacemaker import ocf
 from evernat.pacemaker.names import OUTAGE, REFUSAL, REMARK, TEST_SERVER
 from evernat.pacemaker.ocf import Call, Failure
 from evernat.resources.eip import attributes, cleanup, mirror, resend
-from evernat.resources.eip.arrival import MAX_PROPAGATION_SECONDS, Arrival, choose_server
+from evernat.resources.eip.arrival import MAX_PROPAGATION_SECONDS, POLL_INTERVAL, Arrival, choose_server
 from evernat.resources.eip.dependencies import Dependencies
 from evernat.resources.eip.switchover_mover import SwitchoverMover
 from evernat.state import failed_starts, moves, path_failure
 from evernat.state.flags import ARRIVING, LEAVING, Flag
+from evernat.util.deadline import Deadline
 from evernat.util.lock import Lock
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from evernat.resources.eip.settings import Settings
 
 ROLLBACK_SECONDS = 10.0  # the part of the action's timeout left for a rollback
 RESERVE_SECONDS = MAX_PROPAGATION_SECONDS + ROLLBACK_SECONDS  # and for the wait before it
 # After a rollback, the source's watcher needs this long to confirm its Elastic IP. Until then Pacemaker would stop it.
 SOURCE_CHECK_SECONDS = 3.0
+SOURCE_SILENT_SECONDS = 1.0  # a shorter silence of the source is packet loss
+# The source's watcher needs one probe to detect that this node is active. If the Elastic IP moved before that and this
+# node failed, the source would claim an address that it has lost, and block its own failover. After a longer wait, the
+# check that the probe causes would pass just before the move.
+NOTICE_SECONDS = 0.15
 LOCK_SECONDS = 5.0  # the longest wait for another action on this resource
 CALL_SECONDS = 2.0  # timeout of an EC2 call
 
@@ -77,8 +85,9 @@ def migrate_from(call: Call, deps: Dependencies | None = None) -> int:
             if commit is not None:
                 commit.join(call.deadline.part(call.deadline.left() / 2))
             netconfig.configure(config)
+            deps.clock.sleep(NOTICE_SECONDS)
             outcome = mover.switch_over(arrival.connects, until)
-            settled = _wait_for_effect(call, mover, arrival)
+            settled = _wait_for_effect(call, mover, arrival, deps.answers)
             if commit is not None:
                 commit.finish()
             mirror.disable(settings.mark)
@@ -125,8 +134,8 @@ def _is_here(settings: Settings, deps: Dependencies) -> bool:
 def _record_success(call: Call) -> None:
     """Update the state files that later actions read."""
     failed_starts.forget(call.settings.service_id)
+    cleanup.record_switchover(call)  # first, because a new watcher must find one of the two
     Flag(call.settings.service_id, ARRIVING).clear()
-    cleanup.record_switchover(call)
 
 
 def _why_unfit(settings: Settings, deps: Dependencies, timeout: float) -> str:
@@ -138,7 +147,7 @@ def _target(call: Call) -> str | None:
     return call.environ.get("OCF_RESKEY_CRM_meta_migrate_target")
 
 
-def _wait_for_effect(call: Call, mover: SwitchoverMover, arrival: Arrival) -> float:
+def _wait_for_effect(call: Call, mover: SwitchoverMover, arrival: Arrival, answers: Callable[[], bool]) -> float:
     """Wait until the traffic and the routes have arrived, and return the seconds waited.
 
     Otherwise roll back and raise Failure. If that is impossible, this node stays active, because it has the Elastic IP,
@@ -155,18 +164,34 @@ def _wait_for_effect(call: Call, mover: SwitchoverMover, arrival: Arrival) -> fl
     if problem and mover.roll_back(lambda: not arrival.connects(), rollback):
         if no_traffic:
             attributes.publish(call, OUTAGE, f"{until.spent():.0f}")
-        _wait_for_source(call, arrival, until.spent())
+        _wait_for_source(call, arrival, until.spent(), answers)
         raise Failure(problem)
     _report(call, REFUSAL, problem)
     _report(call, REMARK, _remark(arrival.remark, mover.routes.foreign))
     return until.spent()
 
 
-def _wait_for_source(call: Call, arrival: Arrival, since_move: float) -> None:
-    """Forward until a rollback has taken effect. Then stop, which makes the source's watcher check the Elastic IP."""
-    arrival.wait_until_gone(since_move, call.deadline.part(call.deadline.left() / 2))
+def _wait_for_source(call: Call, arrival: Arrival, since_move: float, answers: Callable[[], bool]) -> None:
+    """Forward until a rollback has taken effect. Then stop, which makes the source's watcher check the Elastic IP.
+
+    Both waits end if the source fails, because this node cannot take over while its action runs.
+    """
+    is_source_up = partial(_is_up, answers)
+    arrival.wait_until_gone(since_move, call.deadline.part(call.deadline.left() / 2), is_source_up)
     netconfig.tear_down(call.settings.link_config())
-    time.sleep(min(SOURCE_CHECK_SECONDS, call.deadline.left() / 2))
+    until = call.deadline.part(min(SOURCE_CHECK_SECONDS, call.deadline.left() / 2))
+    while until.left() > 0 and is_source_up():
+        time.sleep(min(POLL_INTERVAL, until.left()))
+
+
+def _is_up(answers: Callable[[], bool]) -> bool:
+    """Ping the source until it replies. Return False after a silence of SOURCE_SILENT_SECONDS."""
+    until = Deadline(SOURCE_SILENT_SECONDS)
+    while until.left() > 0:
+        if answers():
+            return True
+        time.sleep(min(POLL_INTERVAL, until.left()))
+    return False
 
 
 def _remark(unverified: str, foreign: list[str]) -> str:

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from evernat.pacemaker.names import WANTED
 from evernat.resources.eip import attributes
-from evernat.state.flags import ARRIVING, LEAVING, Flag
+from evernat.state.flags import ARRIVING, LEAVING, RETURNING, Flag
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -30,6 +30,7 @@ def prepare(call: Call) -> None:
 def after_stop(call: Call) -> None:
     """End this node's part in a switchover. On a target that has failed, protect the source from a restart."""
     Flag(call.settings.service_id, LEAVING).clear()
+    Flag(call.settings.service_id, RETURNING).clear()
     arriving = Flag(call.settings.service_id, ARRIVING)
     source = arriving.read()
     arriving.clear()

@@ -23,6 +23,7 @@ from evernat.resources.eip.last_known import LastKnown
 from evernat.resources.eip.mover import INSTANCE_ID_SECONDS, EipMover
 from evernat.resources.mover import retry_refused
 from evernat.state import nat64
+from evernat.state.flags import RETURNING, Flag
 
 if TYPE_CHECKING:
     from evernat.pacemaker.ocf import Call
@@ -122,9 +123,12 @@ class SwitchoverMover(EipMover):
             return False
         if not (self._peer_interface_id(source) and self._deps.answers()):
             return False
+        returning = Flag(self._settings.service_id, RETURNING)
+        returning.set()  # the address leaves before EC2 responds, and the watcher must not claim it then
         try:
             self._reassociate(source.interface_id, source.private_ip, has_left, until)
         except Failure as failure:
+            returning.clear()
             self.log("warning", reason=f"the Elastic IP could not be returned to the peer: {failure}")
             return False
         returned_at = self._now()

@@ -19,8 +19,9 @@ import time
 from typing import TYPE_CHECKING
 
 from evernat.pacemaker import membership
+from evernat.resources.eip import cleanup
 from evernat.resources.eip.association import HERE, WITH_PEER
-from evernat.state.flags import HELD, PEER_UP, UNCLAIMED, UNRENEWED, Flag
+from evernat.state.flags import ARRIVING, HELD, PEER_UP, RETURNING, UNCLAIMED, UNRENEWED, Flag
 from evernat.watcher.partition.claim_reader import ClaimReader
 from evernat.watcher.partition.claim_writer import RENEW_SECONDS, ClaimWriter
 from evernat.watcher.partition.contact import SUSPECT_SECONDS, Contact
@@ -66,17 +67,20 @@ class Claims:
         self._log = log
         self._now = now
         self._hosts = settings.hosts or []
+        self._service_id = str(settings.service_id)
         self._held, self._peer_up = Flag(settings.service_id, HELD), Flag(settings.service_id, PEER_UP)
         self._unclaimed, self._unrenewed = Flag(settings.service_id, UNCLAIMED), Flag(settings.service_id, UNRENEWED)
+        self._returning = Flag(settings.service_id, RETURNING)
         self.is_holder = self._held.is_set()
         self._contact = Contact(lambda: membership.are_members(self._hosts), now())
         self._ownership = Ownership()
         self._writer = ClaimWriter(witness, self._contact, log)
-        self._guard = LateWriteGuard(str(settings.service_id), witness, is_starting, log)
+        self._guard = LateWriteGuard(self._service_id, witness, is_starting, log)
         self._reader: ClaimReader | None = None  # on a standby without contact
         self._reconciler: Reconciler | None = None  # on the active node
         self._is_first_round = True
-        self._was_peer_active = False
+        self._must_stop = False  # the result of the latest round
+        self._peer_active_at = -math.inf
         self._is_peer_up: bool | None = None
         self._published: tuple[bool, bool] | None = None  # the values of these two flags
         self._situation = False, False  # whether the contact is lost, and whether both nodes are active
@@ -95,13 +99,11 @@ class Claims:
         """
         now = self._now()
         self._contact.tick(host_answers, here or not answers, now)
-        if self._is_first_round and here and host_answers and not answers:  # the watcher has restarted
-            self._ownership.confirm(now)
-            self._set_holder(True)
+        if self._is_first_round and here:
+            self._resume(answers, host_answers, now)
         self._update_holder(here, answers, now)
-        if answers and not self._was_peer_active:
-            self._ownership.record_peer_start()
-        self._was_peer_active = answers
+        if answers:
+            self._record_active_peer(now)
         self._publish_peer_up(here or answers, now)
         self._ownership.record_contact(self._contact, now)
         if self._contact.is_intact and not self._contact.was_paused:
@@ -119,20 +121,39 @@ class Claims:
         if sent_at is not None:
             self._ownership.record_claim(sent_at)
         self._is_first_round = False
-        return here and (self._ownership.is_lost or self._must_yield(now))
+        self._must_stop = here and (self._ownership.is_lost or self._must_yield(now))
+        return self._must_stop
 
     def is_claimed(self) -> str:
         """Return CLAIMED or UNKNOWN if this node must not take the Elastic IP, otherwise ""."""
         return "" if self._reader is None else self._reader.obstacle()
 
+    def _resume(self, answers: bool, host_answers: bool, now: float) -> None:
+        """Restore the ownership that the previous watcher of an active node had confirmed."""
+        is_only_active_node = host_answers and not answers
+        is_switchover_target = Flag(self._service_id, ARRIVING).is_set() or cleanup.is_pending(self._service_id)
+        if is_only_active_node or (is_switchover_target and self.is_holder):
+            self._ownership.confirm(now)
+            self._set_holder(True)
+
+    def _record_active_peer(self, now: float) -> None:
+        """Detect that the peer has started. A short gap in its replies is packet loss."""
+        if now - self._peer_active_at >= PEER_STOPPED_SECONDS:
+            self._ownership.record_peer_start()
+        self._peer_active_at = now
+
     def _update_holder(self, here: bool, answers: bool, now: float) -> None:
-        """Detect that the resource agent has acquired the Elastic IP, or that the peer has taken over."""
+        """Detect that the resource agent has acquired or returned the Elastic IP, or that the peer has taken over."""
         was_holder, self.is_holder = self.is_holder, self._held.is_set()
         if self.is_holder and not was_holder:
             self._ownership.acquire(now)
             self._writer.forget_claim()
             if self._reconciler is not None:
                 self._reconciler.discard_check(now)
+        elif was_holder and not self.is_holder:
+            self._ownership.lose()
+        elif self._must_stop and not here:  # or it would start again without EC2, and claim the peer's address
+            self._set_holder(False)
         if here or not answers:
             self._peer_only_since = now
         elif self.is_holder and now - self._peer_only_since >= HANDED_OVER_SECONDS and not self._is_starting():
@@ -241,6 +262,8 @@ class Claims:
         if self._reconciler is None:  # a start that has the Elastic IP may still be writing routes
             return self._ownership.is_latest and not self._contact.is_intact and self._is_starting()
         if self._ownership.is_lost:
+            return False
+        if self._returning.is_set() and self._is_starting():
             return False
         if not self._unconfirmed or self._ownership.is_certain(now) or self._is_starting():
             return True

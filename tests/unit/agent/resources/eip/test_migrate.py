@@ -67,7 +67,8 @@ class Bench:
         self.call = ocf.Call("migrate_from", environ, AGENT.settings_of(environ), Deadline(180), log)  # type: ignore[arg-type]
         commit = SimpleNamespace(join=self._step(MOVE[2]), finish=self._step(MOVE[6]), flows=20, seconds=0.1)
         self.tools: Any = SimpleNamespace(
-            clock=SimpleNamespace(now=lambda: 1000.0),
+            clock=SimpleNamespace(now=lambda: 1000.0, sleep=Mock()),
+            answers=Mock(),
             commit=lambda log, is_switchover: commit if is_switchover else None,
         )
 
