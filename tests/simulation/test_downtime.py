@@ -65,6 +65,19 @@ def test_an_outage_of_both_nodes_moves_nothing(seconds, start):
     assert not has_moved(run(Fault("internet outage", seconds=seconds, after=start)))
 
 
+def test_a_failure_is_recorded_before_the_second_trace(monkeypatch):
+    real_trace = checks.Path.trace
+    has_record = []
+
+    def trace(path):
+        has_record.append(any("path-failure" in name for name in path._member.node.files))
+        return real_trace(path)
+
+    monkeypatch.setattr(checks.Path, "trace", trace)
+    run(Fault("path failure", seconds=FOREVER, after=8))
+    assert has_record == [False, True]
+
+
 @pytest.mark.usefixtures("one_unanswered_client")
 def test_one_unanswered_client_does_not_even_involve_the_standby():
     world = run(Fault("nothing"), duration=70)

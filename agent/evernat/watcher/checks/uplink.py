@@ -338,9 +338,15 @@ class UplinkCheck:
         # During a cutover, a switchover or a partition, the Elastic IP may be elsewhere. That is not this node's fault.
         if cutover.pending() or not self._node.has_standby():
             return
+        if diagnosis:  # before the second trace, during which an operator may already switch over
+            self._record_failure(result, diagnosis)
         self._decide_release(result, lacks_targets)
-        if not result.has_failed and (diagnosis or result.releases or self._health.value == LOST):
-            path_failure.record(self._node.service_id, diagnosis or NO_TARGET_REASON)
+        if result.releases or self._health.value == LOST:
+            self._record_failure(result, NO_TARGET_REASON)
+
+    def _record_failure(self, result: Round, reason: str) -> None:
+        if not result.has_failed:
+            path_failure.record(self._node.service_id, reason)
             result.has_failed = True
 
     def _has_recovered(self, result: Round) -> bool:
