@@ -58,8 +58,21 @@ COMMANDS: dict[str, tuple[str, Callable[[ModuleType], int]]] = {
     "look": ("cli.collect", _with_arguments),
     "patching": ("patching.loop", _without_arguments),
     "policy": ("lifecycle.policy_rc", _with_arguments),
+    "recover": ("lifecycle.recovery", _without_arguments),
     "updates": ("cli.updates", _with_arguments),
 }
+
+
+def _alert() -> int:
+    """Report one of Pacemaker's events. After a failed stop, do not wait for the timer to begin the recovery."""
+    from evernat.events import alert
+
+    code = alert.handle_alert(os.environ)
+    if alert.is_failed_stop(os.environ):
+        from evernat.lifecycle import recovery
+
+        recovery.main()
+    return code
 
 
 def main() -> int:
@@ -69,9 +82,7 @@ def main() -> int:
         module, call = COMMANDS[name]
         return call(__import__(f"evernat.{module}", fromlist=["__name__"]))  # importlib would be one more import
     if not name and "CRM_alert_kind" in os.environ:  # Pacemaker runs an alert agent without arguments
-        from evernat.events import alert
-
-        return alert.handle_alert(os.environ)
+        return _alert()
     from evernat.cli import status  # also handles metrics, help, version and unknown commands
 
     return status.main(sys.argv[1:])

@@ -13,7 +13,7 @@ import os
 import socket
 import time
 
-from evernat.events import spool
+from evernat.events import rate_limit, spool
 from evernat.pacemaker import ocf
 from evernat.pacemaker.names import Service
 from evernat.util.log import one_line
@@ -94,6 +94,11 @@ def _operation_event(alert: Mapping[str, str]) -> Event | None:
     return None
 
 
+def is_failed_stop(environ: Mapping[str, str]) -> bool:
+    event = read_alert(environ)
+    return event is not None and event.name == FAILED and environ.get("CRM_alert_task") == "stop"
+
+
 def handle_alert(environ: Mapping[str, str]) -> int:
     """Log and queue one alert. Always return 0, because Pacemaker cannot act on a failure."""
     event = read_alert(environ)
@@ -114,6 +119,8 @@ def handle_alert(environ: Mapping[str, str]) -> int:
     settings = spool.read_settings()
     # Membership alerts reach every node, including the affected one. Only its peer queues the event.
     if event.name in (LOST, JOINED) and event.host == settings.get("host"):
+        return 0
+    if event.name == FAILED and not rate_limit.admit(environ.get("CRM_alert_rsc", ""), environ.get("CRM_alert_task", "")):
         return 0
     payload = {
         "pair": settings.get("pair"),

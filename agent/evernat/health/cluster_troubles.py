@@ -8,7 +8,7 @@ import time
 
 from _evernat_core.drift import CUT_OFF
 from _evernat_core.fix_phrases import ALLOW_PEER_TRAFFIC
-from evernat.health import detours, fixes, lost_nodes, remedies, reports, unready
+from evernat.health import detours, failed_actions, fixes, lost_nodes, remedies, reports, unready
 from evernat.health.catalog import BYPASS, ELSEWHERE, INFO, UNSERVED, Trouble
 from evernat.pacemaker.cluster import BAN_ID_PREFIX
 from evernat.pacemaker.names import BARRED, PATH, PATH_FAILED
@@ -159,15 +159,8 @@ def _node_troubles(host: Host, pair: Cluster, snapshot: Snapshot) -> Iterator[Tr
         yield Trouble("host-standby", name, f"{name} is in Pacemaker's standby mode", harm="it would not take over")
     if name in snapshot.unresponsive:
         yield lost_nodes.unresponsive(name, snapshot)
-    if host.failed_stop:
-        message = f"Pacemaker could not stop {pair.service.what} on {name}: {host.failed_stop}"
-        yield Trouble("failed", name, message, harm="there is no failover until the failure is cleared")
-    elif (
-        host.failed and not host.failed.startswith(tuple(f"{name} " for name in pair.idle_fences))
-    ) or host.is_given_up:
-        given_up = f"; for now, Pacemaker does not start {pair.service.what} there" if host.is_given_up else ""
-        what = f"an operation failed on {name}: {host.failed}" if host.failed else f"{name} failed too often"
-        yield Trouble("failed", name, f"{what}{given_up}")
+    if failure := failed_actions.worst(host, pair, snapshot.at):
+        yield failure
     if not host.watches:
         yield Trouble("watcher", name, f"no watcher runs on {name}", harm="it would not take over")
     if host.lacks_connections and name != pair.holder and may_replicate(pair):

@@ -12,8 +12,9 @@ from datetime import datetime
 from xml.etree import ElementTree
 
 from _evernat_core.parsers import number
-from evernat.pacemaker.names import BARRED, FLOATING_ENI, REPLICA, TAKEN_BACK, WANTED, Service
+from evernat.pacemaker.names import BARRED, FLOATING_ENI, REPLICA, RETRIED, TAKEN_BACK, WANTED, Service
 from evernat.pacemaker.ocf import OCF_DEGRADED, OCF_NOT_RUNNING
+from evernat.pacemaker.stalls import Retry
 from evernat.util.log import one_line
 
 TYPE_CHECKING = False
@@ -48,7 +49,9 @@ class Host:
     monitor_message: the warning from the last monitor action on the service or its watcher, or empty.
     failed: a failed operation that has not been cleared, with its reason.
     failed_starts: the reasons of the service's failed starts, keyed by (call ID, time).
-    failed_stop: why the service's stop failed, or empty. Until that is cleared, Pacemaker leaves the service alone.
+    failed_stop: why the service's stop failed, or empty. Until a new probe, Pacemaker leaves the service alone.
+    failed_watcher_stop: the same for the watcher.
+    retries: by resource, the last new probe after a failure.
     is_given_up: the fail count has reached its limit, so Pacemaker does not start the service on the node.
     taken_back: when AWS will reclaim the Spot Instance, or None without an interruption notice.
     """
@@ -63,7 +66,8 @@ class Host:
         self.attributes: dict[str, str] = {}
         self.watches = False
         self.is_given_up = False
-        self.failed = self.failed_stop = ""
+        self.failed = self.failed_stop = self.failed_watcher_stop = ""
+        self.retries: dict[str, Retry] = {}
         self.failed_starts: dict[tuple[str, str], str] = {}
         self.monitor_message = ""
 
@@ -290,6 +294,9 @@ def _read_options(cluster: Cluster, status: Element) -> None:
         if host is not None:
             found = {each.get("name", ""): each.get("value", "") for each in node.iterfind("attribute")}
             host.taken_back = number(found.get(TAKEN_BACK, ""))
+            for resource in (cluster.service.resource, cluster.service.watcher):
+                if retry := Retry.parse(found.get(f"{RETRIED}-{resource}", "")):
+                    host.retries[resource] = retry
             end = cluster.service.suffix
             host.attributes = {name[: len(name) - len(end)]: found[name] for name in found if name.endswith(end)}
 
@@ -373,6 +380,8 @@ def _read_failures(cluster: Cluster, status: Element) -> None:
             host.failed = f"{failed.rsplit('_', 1)[0].replace('_', ' ')}: {reason}"
             if failed.startswith(f"{service.resource}_stop_"):
                 host.failed_stop = reason
+            if failed.startswith(f"{service.watcher}_stop_"):
+                host.failed_watcher_stop = reason
             if failed.startswith((f"{service.resource}_start_", f"{service.resource}_migrate_")):
                 host.failed_starts[failure.get("call", ""), failure.get("last-rc-change", "")] = reason
     for node in status.iterfind("./node_history/node"):

@@ -14,6 +14,7 @@ PATH = "path"  # 1: the node can reach the internet
 PATH_FAILED = "path-failed"  # 1: client traffic failed on the node, and has not passed there since
 WANTED = "wanted"  # 1: a switchover to this node has been requested
 NAT64_DOWN = "nat64-down"  # 1: the node cannot translate IPv6; no constraint uses it
+RETRIED = "retried"  # followed by a resource's ID: it was probed again here after a failure (stalls.py)
 # About the last switchover to this node; private, so they are not in the CIB.
 REFUSAL = "refusal"  # why it failed
 REMARK = "remark"  # what it left unchanged or could not verify

@@ -58,8 +58,24 @@ class Lock:
                 os.write(self._file, self._action.encode())
 
 
+class MonitorLock(Lock):
+    """The lock of a monitor's repair. It excludes all other actions, but `is_locked` ignores it.
+
+    A monitor may hang for minutes, during which the watcher must still be able to fail over.
+    """
+
+    def __init__(self, service_id: str | None) -> None:
+        super().__init__(service_id, Deadline(0.0))
+
+    def __enter__(self) -> bool:
+        locked = super().__enter__()
+        if locked and self._file is not None:
+            fcntl.flock(self._file, fcntl.LOCK_SH)
+        return locked
+
+
 def is_locked(service_id: str) -> bool:
-    """Return True if a start, stop or repair is in progress."""
+    """Return True if a start or stop is in progress."""
     try:
         file = os.open(LOCK_FILE.format(service_id), os.O_RDONLY | os.O_CLOEXEC)
     except OSError:

@@ -123,7 +123,7 @@ def _pacemaker_numbers(cib: ET.Element) -> None:
     seconds = parsers.integer(1, PACEMAKER_MAX_SECONDS)
     for operation in cib.iter("op"):
         seconds(operation.attrib["timeout"].removesuffix("s"))
-        if operation.attrib["name"] == "monitor":
+        if operation.attrib["id"].endswith("-monitor"):
             seconds(operation.attrib["interval"].removesuffix("s"))
     for pair in cib.iterfind(".//nvpair[@name='failure-timeout']"):
         parsers.integer(0, PACEMAKER_MAX_SECONDS)(pair.attrib["value"].removesuffix("s"))

@@ -1,11 +1,16 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Install or remove the optional timers of the maintenance window and Session Manager, and record cloud-init's errors. Imported by setup.yml.
+# Install the timer that recovers from failed actions, and the check of cloud-init. Install or remove the optional timers of the maintenance window and
+# Session Manager. Imported by setup.yml.
 # These units work in the background, so their failure cannot fail a deployment. The SSM Agent stays installed if the setting is turned off.
-- name: Set up the maintenance window, Session Manager and the check of cloud-init
+- name: Set up the timers and the check of cloud-init
   evernat.aws.host_state:
     files:
+      - path: /etc/systemd/system/evernat-recovery.service
+        content: "{{ lookup('ansible.builtin.template', 'recovery.service.j2') }}"
+      - path: /etc/systemd/system/evernat-recovery.timer
+        content: "{{ lookup('ansible.builtin.template', 'recovery.timer.j2') }}"
       # Read by agent/evernat/state/patching.py.
       - path: /etc/evernat/patching.json
         content: "{{ __cluster_patching | to_json }}\n"
@@ -40,6 +45,8 @@
         then: sh -c 'timeout 30 attrd_updater --name evernat-patching --private --delete || true'
         when: "{{ not __cluster_has_window }}"
     services:
+      - name: evernat-recovery.timer
+        restart_for: [/etc/systemd/system/evernat-recovery.timer]
       - name: evernat-cloud-init.path
       - name: evernat-patch.timer
         started: "{{ __cluster_has_window }}"

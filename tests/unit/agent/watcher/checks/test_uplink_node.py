@@ -10,7 +10,7 @@ import pytest
 
 from evernat.pacemaker.names import Service
 from evernat.util.deadline import Deadline
-from evernat.util.lock import Lock
+from evernat.util.lock import Lock, MonitorLock
 from evernat.watcher.checks import uplink_node
 from evernat.watcher.settings import Settings
 
@@ -32,3 +32,11 @@ def test_only_the_peer_counts(monkeypatch: pytest.MonkeyPatch, succeeded: bool, 
     assert (NODE.has_peer_failed(), attrd.call_args.args[0][1]) == (value == 1, "path-failed-nat-b")
     with Lock("eipalloc-1", Deadline(1), "start"):
         assert not NODE.has_standby()
+
+
+def test_a_monitor_that_hangs_in_a_repair_prevents_no_failover(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(uplink_node, "attrd", Mock(return_value=(True, 'name="x" host="nat-b" value="1"')))
+    with MonitorLock("eipalloc-1") as is_locked:
+        assert is_locked and NODE.has_standby()
+        with Lock("eipalloc-1", Deadline(0), "start") as starts, MonitorLock("eipalloc-1") as repairs:
+            assert not starts and not repairs
