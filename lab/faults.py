@@ -32,11 +32,11 @@ EATER = "import time; kept = [];\nwhile True: kept.append(b'x' * (1 << 20)); tim
 
 
 @contextmanager
-def busy(hosts: list[Host], seconds: float, nice: int = 0) -> Iterator[None]:
-    """On each host one endless loop for each core of the machine, for `seconds` at most, also if nobody ends them."""
+def busy(hosts: list[Host], seconds: float, nice: int = 0, loops: int | None = None) -> Iterator[None]:
+    """On each host endless loops, by default one for each core, for `seconds` at most, also if nobody ends them."""
     # Each turn makes a system call: only these use up the time of lab/own-kernel.
     loop = f"nice --adjustment={nice} sh -c 'while kill -0 $$; do :; done'"
-    with _loops(hosts, loop, os.cpu_count() or 1, seconds):
+    with _loops(hosts, loop, loops or os.cpu_count() or 1, seconds):
         yield
 
 
@@ -94,11 +94,13 @@ def _bounds(host: Host) -> list[int]:
 
 
 @contextmanager
-def throttled(lab: Lab, instance_id: str, seconds: float) -> Iterator[None]:
-    """The host has a tenth of a CPU, and something on it that would use all."""
+def throttled(
+    lab: Lab, instance_id: str, seconds: float, share: float = SHARE, loops: int | None = None
+) -> Iterator[None]:
+    """The host has this share of a CPU, and endless loops that would use all."""
     host = lab.hosts[instance_id]
-    with busy([host], seconds):
-        host.throttle(SHARE)
+    with busy([host], seconds, loops=loops):
+        host.throttle(share)
         try:
             yield
         finally:

@@ -19,6 +19,7 @@ from lab.hosts.wait import wait_until
 PARENT = "evernat-lab"
 CPU_V1 = Path("/sys/fs/cgroup/cpu")
 MEMORY_V1 = Path("/sys/fs/cgroup/memory")
+PIDS_V1 = Path("/sys/fs/cgroup/pids")
 PERIOD = 100_000  # microseconds
 
 
@@ -91,6 +92,15 @@ def limit_memory(group: Path, room: int, timeout: float) -> None:
     _write(group / "memory.max", str(int((group / "memory.current").read_text()) + room) if room else "max")
 
 
+def forbid_forks(group: Path, forbidden: bool, timeout: float) -> None:
+    """Make every fork in `group` fail, or end that."""
+    if PIDS_V1.is_dir():
+        _limit_v1(PIDS_V1, group, [("pids.max", "0")] if forbidden else [], timeout)
+        return
+    _delegate(group, "pids")
+    _write(group / "pids.max", "0" if forbidden else "max")
+
+
 def oom_kills(group: Path) -> int:
     """How many processes of `group` the kernel has killed for want of memory, since that was limited."""
     v1 = _limited_v1(MEMORY_V1, group) / "memory.oom_control"
@@ -146,7 +156,7 @@ def cpu_seconds(group: Path) -> float:
 
 def remove(group: Path, timeout: float) -> None:
     """Remove `group` and all below it, and its limits. Nothing may run in it any more."""
-    for folder in (group, *(_limited_v1(tree, group) for tree in (CPU_V1, MEMORY_V1))):
+    for folder in (group, *(_limited_v1(tree, group) for tree in (CPU_V1, MEMORY_V1, PIDS_V1))):
         _remove(folder, timeout)
 
 

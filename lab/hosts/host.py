@@ -208,6 +208,10 @@ class Host:
         """Let all processes of the host together have only so many bytes more than they have, until it is 0 again."""
         cgroup.limit_memory(self._cgroup_in_use(), room, timeout)
 
+    def forbid_forks(self, forbidden: bool, timeout: float = 5.0) -> None:
+        """Make every fork of the host's processes fail, or end that."""
+        cgroup.forbid_forks(self._cgroup_in_use(), forbidden, timeout)
+
     def oom_kills(self) -> int:
         """How many of its processes the kernel has killed for want of memory, since that was limited."""
         return cgroup.oom_kills(self._cgroup_in_use())

@@ -29,7 +29,7 @@ PHASES = ("steady", "fault", "healed", "sound", "clean", "over")
 HARD = range(2, 7)
 WITHOUT_EC2 = ("api", "isolate")  # faults that block Debian's fence agent indefinitely
 DEBIANS_FENCE = "fence"
-STILL = ("freeze", "pause", "stop_process", "agent_halted")  # faults that stop the clock of an operation
+STILL = ("freeze", "pause", "starve", "stop_process", "agent_halted")  # faults that stop the clock of an operation
 FENCE = "StopInstances"
 SHUTDOWN = 20.0  # the limit for a fenced node's shutdown, in seconds: 10 for Pacemaker, and a margin for load
 SERVING = ("link", "address", "forwarding")
@@ -493,6 +493,13 @@ def clean(facts: Facts) -> Iterator[str]:
             yield f"at the end {host} is not ready, or knows of a host that is not: {troubles}"
 
 
+def monitored(facts: Facts) -> Iterator[str]:
+    """I15: once the cluster has settled, every started resource has a running monitor."""
+    for event in facts.of("state"):
+        if "error" not in event and event["unmonitored"]:
+            yield f"at the end {event['host']} shows no running monitor for {', '.join(event['unmonitored'])}"
+
+
 def deadlines(facts: Facts) -> Iterator[str]:
     """I10: no operation exceeds its timeout, not counting the time in which its node was frozen."""
     for event in facts.of("operation"):
@@ -602,4 +609,5 @@ INVARIANTS: dict[str, Callable[[Facts], Iterator[str]]] = {
     "I10": deadlines,
     "I11": fencing,
     "I12": fair_detaches,
+    "I15": monitored,
 }

@@ -82,6 +82,17 @@ def failed(wait: Wait) -> None:
     )
 
 
+def advises_stop(wait: Wait) -> None:
+    """`evernat status` on the standby names the holder's failed stop, and says to stop that instance in EC2."""
+    services, name = Services(wait.scene.pair), wait.scene.pair.name(wait.scene.holder)
+
+    def is_advised() -> bool:
+        troubles = services.said(wait.scene.standby).get("troubles", [])
+        return any("could not stop" in each["text"] and f"stop {name} in EC2" in each["remedy"] for each in troubles)
+
+    wait_for("the status says to stop the instance", is_advised, wait.seconds, services.told)
+
+
 def stopped(wait: Wait) -> None:
     """The resource's last operation on the holder is a finished stop, with any result."""
     host, name = wait.scene.lab.hosts[wait.scene.holder], wait.scene.pair.name(wait.scene.holder)
@@ -191,6 +202,6 @@ CONDITIONS: dict[str, Callable[[Wait], None]] = {
     condition.__name__: condition
     for condition in (
         moved, home, free, flowing, alone, failed, stopped, path_known, waiting, joined, told, struck, idle, unready,
-        holder_warns, both_warn,
+        holder_warns, both_warn, advises_stop,
     )
 }  # fmt: skip

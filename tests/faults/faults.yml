@@ -229,6 +229,19 @@ H11-throttled:
     - throttle: {at: holder, for: 20}
   expect: {moves: 0}
 
+# The watcher's monitor and stop time out. Only the kernel works as usual.
+H11-starved:
+  title: The active node has 3% of a CPU, and 20 busy processes
+  steps:
+    - starve: {at: holder, for: 75}
+  expect: {moves: 0, calls: 150}
+
+H12-agent-missing:
+  title: The agent's file is missing for a while on the active node
+  steps:
+    - agent_missing: {at: holder, for: 12}
+  expect: {moves: at most 1, holder: any, outage: retry + move, codes: [5]}
+
 H12-migration-killed:
   title: The target's migrate_from action is killed after it has associated the Elastic IP
   skip: {eni: &no_overlap "A floating ENI switches over by a stop and a start, so the source cannot keep forwarding."}
@@ -236,6 +249,54 @@ H12-migration-killed:
     - agent_killed: {at: standby, task: migrate_from, and_next: true}
     - planned_move: {for: 3, until: flowing}
   expect: {moves: at most 2, holder: any, outage: monitor + move}
+
+H12-migrate-to-killed:
+  title: The source's migrate_to action is killed
+  skip: {eni: *no_overlap}
+  steps:
+    - action_fails: {at: holder, task: migrate_to, once: true, and_next: true}
+    - planned_move: {for: 3, until: flowing}
+  expect: {moves: at most 1, holder: any, outage: monitor + move}
+
+H12-monitor-and-stop-killed:
+  title: A monitor is killed, and then its stop, once that has removed the address
+  steps:
+    - action_fails: {at: holder, task: stop, how: killed at its end, once: true, and_next: true}
+    - action_fails: {at: holder, task: monitor, once: true, until: moved, within: 30}
+  expect: {moves: 1, holder: peer, outage: move, log: [action=refresh]}
+  fencing: {outage: fence + move, fenced: holder, calls: 200, log: []}
+
+H12-monitor-hangs:
+  title: The active node's monitor hangs
+  steps:
+    - action_fails: {at: holder, task: monitor, how: hangs, for: 35}
+  expect: {moves: 0}
+
+# At the second move, the monitor has hung since the resource started on that node.
+H12-monitor-hangs-at-planned-move:
+  title: An operator runs evernat move while the monitors of both nodes hang
+  skip: {multi_az: *active}
+  steps:
+    - action_fails: {at: both, task: monitor, how: hangs, for: 6, and_next: true}
+    - planned_move: {until: flowing}
+    - standby_mode: {at: standby, after: 12, until: home, within: 30}
+  expect: {moves: 2, holder: same, outage: move + move, calls: 100}
+
+H12-monitor-hangs-at-path-failure:
+  title: The active node loses internet access while the first monitor after a new probe hangs
+  steps:
+    - action_fails: {at: holder, task: monitor, how: hangs, and_next: true}
+    - monitor_rescheduled: {at: holder, for: 3}
+    - isolate: {at: holder, partners: [internet, api], links: secondary, until: moved}
+  expect: {moves: 1, holder: peer, outage: 12 + move, calls: 100}
+
+H12-monitor-hangs-at-takeover:
+  title: The active node loses power while the standby's monitors hang
+  steps:
+    - action_fails: {at: standby, task: monitor, how: hangs, for: 6, and_next: true}
+    - power_cut: {at: holder, for: 1, until: flowing}
+    - wait: {until: joined}
+  expect: {moves: 1, holder: peer, outage: detection + move}
 
 # Pacemaker treats this as a failed resource, and restarts it.
 H12-monitor-killed:
@@ -252,6 +313,18 @@ H12-monitor-killed-without-api:
     - api: {at: both, what: unavailable, and_next: true}
     - agent_killed: {at: holder, task: monitor, for: 4, until: flowing, within: 20}
   expect: {moves: 0, outage: move, calls: 150}
+
+H12-out-of-descriptors:
+  title: Pacemaker's executor has no file descriptors on the active node, so monitors and stops fail
+  steps:
+    - out_of_descriptors: {at: holder, for: 12}
+  expect: {moves: 0, log: [action=refresh]}
+
+H12-out-of-processes:
+  title: The active node cannot start a process for longer than the failure timeout
+  steps:
+    - out_of_processes: {at: holder, for: 64}
+  expect: {moves: 0, log: [action=refresh], calls: 100}
 
 H12-out-of-memory:
   title: A node runs out of memory, and the kernel kills no cluster daemon
@@ -277,13 +350,44 @@ H12-start-killed-after-pause:
     - wait: {for: 3, until: flowing, within: 27}
   expect: {moves: at most 2, holder: any, outage: detection + move + 20}
 
+H12-stop-keeps-failing:
+  title: A monitor is killed, and every stop is killed once it has removed the address
+  steps:
+    - action_fails: {at: holder, task: stop, how: killed at its end, and_next: true}
+    - action_fails: {at: holder, task: monitor, once: true, for: 15, until: moved}
+  expect: {moves: 1, holder: peer, outage: move}
+
+H12-stop-has-no-effect:
+  title: The active node enters standby mode, and for a minute every stop is killed before it removes the address
+  steps:
+    - action_fails: {at: holder, task: stop, and_next: true}
+    - standby_mode: {at: holder, for: 60, until: advises_stop}
+  expect: {moves: at most 2, holder: any, outage: move + move, calls: 120}
+
+# The last step follows the advice of evernat status.
+H12-stop-and-probe-keep-failing:
+  title: The address is gone, and no action can run on the active node
+  steps:
+    - action_fails: {at: holder, task: stop, how: killed at its end, and_next: true}
+    - action_fails: {at: holder, task: probe, and_next: true}
+    - action_fails: {at: holder, task: monitor, once: true, until: advises_stop, and_next: true}
+    - power_cut: {at: holder, until: flowing}
+  expect: {moves: 1, holder: peer, outage: fault, flows: any}
+
+H12-watcher-stop-fails:
+  title: On both nodes, the watcher's monitor is killed, and then its stop, once that has ended the daemon
+  steps:
+    - action_fails: {at: both, agent: watcher, task: stop, how: killed at its end, once: true, and_next: true}
+    - action_fails: {at: both, agent: watcher, task: monitor, once: true, for: 12}
+  expect: {moves: 0, log: [action=refresh]}
+
 H12-stop-killed:
   title: The stop action is killed after its detach
   skip: *local_stop
   steps:
     - agent_killed: {at: holder, task: stop, and_next: true}
-    - standby_mode: {at: holder, until: moved, within: 150}
-  expect: {moves: 1, holder: peer, outage: retry + boot + move}
+    - standby_mode: {at: holder, until: moved}
+  expect: {moves: 1, holder: peer, outage: move}
 
 H13-disk-frozen:
   title: The active node's state disk hangs while the CIB changes

@@ -9,6 +9,7 @@ The rest is read at the end: the client's record, the EC2 call log and the hosts
 from __future__ import annotations
 
 import time
+import xml.etree.ElementTree as ET
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from dataclasses import asdict
@@ -18,10 +19,11 @@ from typing import Any
 from lab.account import FLOATING_ADDRESS
 from lab.aws.hooks import Hooks
 from lab.aws.snapshot import InstanceRecord, InterfaceRecord
+from lab.cluster import crm_mon
 from lab.hosts.errors import HostError
 from lab.journal import entries, since
 from plugins.module_utils._traffic.record import Record
-from tests.faults import cluster_log, leaks
+from tests.faults import cluster_log, leaks, monitors
 from tests.faults.case import Step
 from tests.faults.history import Event, History
 from tests.faults.injectors import REGISTRY
@@ -172,9 +174,13 @@ class Observer(Hooks):
         for event in cluster_log.events(instance, found, wanted):
             self.history.add(**event)
 
+    def _unmonitored(self, instance: str) -> list[str]:
+        cib = ET.fromstring(self.scene.pair.run(instance, "cibadmin", "--query"))
+        return monitors.unmonitored(crm_mon(self.scene.lab.hosts[instance]), cib)
+
     def _read_state(self, instance: str) -> None:
         try:
-            told = self.state(instance)
+            told = {**self.state(instance), "unmonitored": self._unmonitored(instance)}
         except HostError as error:
             told = {"error": str(error)}
         self.history.add("state", time.monotonic(), host=instance, **told)

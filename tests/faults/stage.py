@@ -44,6 +44,10 @@ FENCE_SECONDS = 45.0  # in addition to the fencing delays: boto3, the calls, and
 REPAIRS = "/run/evernat-e*-*.path"  # the agents' records of recent repairs
 LATE_WRITES = "/run/evernat-*.late-association"
 PATH_FAILURES = "/var/lib/evernat/path-failure-* /run/evernat-*.path-failure"
+FORGET_RETRIES = (
+    "for name in $(timeout 5 cibadmin --query | grep -o ' name=.retried-[^ ]*[^ \"]' | cut -c8-);"
+    " do timeout 5 attrd_updater --name $name --delete; done"
+)
 # Variables of the collection. The short drift check interval makes changes in EC2 visible within a case.
 FENCING_ON = "cluster_fencing=aws"
 CHECKS_OFTEN = "cluster_check_interval=10"
@@ -200,11 +204,11 @@ class Stage:
         """Reset the repair counts between cases, because the agents report a third repair within 15 minutes.
 
         Also clear the records of path failures, which would block the next case's failback or failover, and those of
-        unanswered writes, after which the standby polls EC2 for 15 minutes.
+        unanswered writes, after which the standby polls EC2 for 15 minutes. After a retry, Pacemaker avoids the node.
         """
         for instance in self.pair.lab.pair():
             with contextlib.suppress(HostError):  # the node is off, and its boot clears them
-                self.pair.run(instance, "sh", "-c", f"rm -f {REPAIRS} {PATH_FAILURES} {LATE_WRITES}")
+                self.pair.run(instance, "sh", "-c", f"rm -f {REPAIRS} {PATH_FAILURES} {LATE_WRITES}; {FORGET_RETRIES}")
 
     def _inject(self, steps: Sequence[Step], observer: Observer, traffic: Traffic | None) -> None:
         """Inject the steps' faults, each after or during the previous one."""

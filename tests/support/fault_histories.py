@@ -158,7 +158,7 @@ def _frame(expect: Expect, fault: str, ended_on: str) -> list[Event]:
         events.append(
             {
                 "t": OVER + 1, "kind": "state", "host": host, "online": ["a", "b"], "eni_on": [ended_on[-1]],
-                "watchers": 2, "failures": [], "whole": True,
+                "watchers": 2, "failures": [], "whole": True, "unmonitored": [],
             }
         )  # fmt: skip
     return events

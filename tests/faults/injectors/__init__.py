@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from tests.faults.injectors import (
     account,
+    actions,
     agents,
     aws,
     clients,
@@ -30,6 +31,7 @@ __all__ = [
     "REGISTRY",
     "Injector",
     "account",
+    "actions",
     "agents",
     "aws",
     "clients",

@@ -53,6 +53,13 @@ def throttle(scene: Scene, instance: str) -> Iterator[None]:
 
 
 @injector
+def starve(scene: Scene, instance: str) -> Iterator[None]:
+    """Limit the node to 3% of a CPU, with 20 busy loops. An action may then need more than its timeout."""
+    with faults.throttled(scene.lab, instance, BUSY_SECONDS, share=0.03, loops=20):
+        yield
+
+
+@injector
 def busy(scene: Scene, instance: str) -> Iterator[None]:
     """Run a busy loop on every core."""
     with faults.busy([scene.lab.hosts[instance]], BUSY_SECONDS):

@@ -331,4 +331,5 @@ INVARIANTS: dict[str, Callable[[Any], Iterator[str]]] = {
     "I10": checker.deadlines,
     "I13": fair,
     "I14": routes,
+    "I15": checker.monitored,
 }

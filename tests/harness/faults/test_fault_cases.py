@@ -139,7 +139,7 @@ def test_most_cases_have_no_long_form() -> None:
         ("traffic: true", "traffic: false", 'until traffic is "flowing", but the case has no traffic'),
         ("traffic: true", "vary: {speed: [1]}", "vary: no step takes 'speed'"),
         ("traffic: true", "vary: {at: []}", "vary: at is [], not a list of values"),
-        ("power_cut", "powercut", "there is no injector 'powercut'; there are address_moved_away,"),
+        ("power_cut", "powercut", "there is no injector 'powercut'; there are action_fails,"),
         ("power_cut: {", "power_cut: 1 #", "a step is {'power_cut': 1}, not an injector with its options"),
         ("at: holder", "at: client", "at is 'client', not one of holder, standby, both"),
         ("at: holder, ", "", "at is None, not one of"),

@@ -489,6 +489,10 @@ def test_a_host_that_is_not_clean(fields: dict[str, Any], words: str) -> None:
     assert words in broken(changed(keep(), "state", **fields))["I9"]
 
 
+def test_a_started_resource_without_a_monitor() -> None:
+    assert "no running monitor for eni on a" in broken(changed(keep(), "state", unmonitored=["eni on a"]))["I15"]
+
+
 def test_an_operation_that_takes_too_long() -> None:
     events = whole([*keep(), operation(A, 26.5, "monitor", 0, began=6.0)])
     assert broken(events) == {"I10": "the monitor of eni on i-a took 20.5 s from -4.00 s on, of at most 20 s"}
@@ -606,7 +610,7 @@ def test_each_invariant_has_words() -> None:
     assert [
         name for name, invariant in checker.INVARIANTS.items() if not (invariant.__doc__ or "").startswith(name)
     ] == []
-    assert list(checker.INVARIANTS) == [f"I{number}" for number in range(13)]
+    assert list(checker.INVARIANTS) == [f"I{number}" for number in (*range(13), 15)]
 
 
 def _with_outage(seconds: float) -> list[Event]:
