@@ -16,6 +16,7 @@ import time
 from evernat.events import rate_limit, spool
 from evernat.pacemaker import ocf
 from evernat.pacemaker.names import Service
+from evernat.state.managed import AUTOSCALING_UNIT_FILE
 from evernat.util.log import one_line
 
 TYPE_CHECKING = False
@@ -28,7 +29,6 @@ NOTICE, WARNING = 5, 4  # syslog priorities
 # Name prefixes of the Pacemaker resources that provide NAT, and of those that run the monitoring daemon ("watcher").
 NAT_RESOURCE_PREFIXES, WATCHER_PREFIX = ("eni", "eip"), "watch"
 CANCELLED = "1"  # Pacemaker's status code for a cancelled operation
-AUTOSCALING_UNIT_FILE = "/etc/systemd/system/evernat-group.service"  # exists if Auto Scaling replaces lost nodes
 LOST, JOINED = "host-lost", "host-joined"  # event types for a node
 FAILED, DEGRADED = "failed", "degraded"  # event types for a resource operation
 # `evernat deliver` replaces this text with the reason for a failure, which Pacemaker does not pass to alerts.
@@ -120,7 +120,8 @@ def handle_alert(environ: Mapping[str, str]) -> int:
     # Membership alerts reach every node, including the affected one. Only its peer queues the event.
     if event.name in (LOST, JOINED) and event.host == settings.get("host"):
         return 0
-    if event.name == FAILED and not rate_limit.admit(environ.get("CRM_alert_rsc", ""), environ.get("CRM_alert_task", "")):
+    action = environ.get("CRM_alert_rsc", ""), environ.get("CRM_alert_task", "")
+    if event.name == FAILED and not rate_limit.admit(*action):
         return 0
     payload = {
         "pair": settings.get("pair"),

@@ -13,8 +13,9 @@ import json
 import os
 from xml.etree import ElementTree
 
-from evernat.events.alert import AUTOSCALING_UNIT_FILE, JOINED, LOST
+from evernat.events.alert import JOINED, LOST
 from evernat.pacemaker.saved_cib import INSTANCE_ID_ATTRIBUTE
+from evernat.state.managed import AUTOSCALING_UNIT_FILE
 from evernat.util.process import run
 
 TYPE_CHECKING = False

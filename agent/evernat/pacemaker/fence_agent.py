@@ -21,6 +21,7 @@ from _evernat_core.api import UNAUTHORIZED_CODE, ApiError
 from evernat.aws import session
 from evernat.aws.imds import Metadata, find_instance_id
 from evernat.pacemaker import ocf
+from evernat.state import peer_errors
 from evernat.util.deadline import Deadline
 from evernat.util.log import Log, one_line
 
@@ -86,6 +87,8 @@ def classify(states: Mapping[str, str], own: str, target: str) -> tuple[str, str
     state = states.get(target)
     if state is None:
         return "gone", f"EC2 no longer lists {target}"
+    if not state:
+        return "unknown", f"EC2 returned no state for {target}"
     verdict = "gone" if state in OFF_STATES else "going" if state in STOPPING_STATES else "alive"
     return verdict, f"EC2 reports that {target} is {state}"
 
@@ -185,7 +188,18 @@ def act(options: Mapping[str, str]) -> str:
         {"power_timeout": str(DEFAULT_POWER_TIMEOUT_SECONDS), **options}, "power_timeout", PARSERS["power_timeout"]
     )
     deadline = Deadline(seconds)
-    return wait_gone(lambda: classify(account.states(account.own, target), account.own, target), deadline, time.sleep)
+    return wait_gone(lambda: _poll(account, target), deadline, time.sleep)
+
+
+def _poll(account: FencingClient, target: str) -> tuple[str, str]:
+    """Classify the target, and store the reason for `evernat status` if its state is unknown. Raises ApiError."""
+    try:
+        verdict, message = classify(account.states(account.own, target), account.own, target)
+    except ApiError as error:
+        peer_errors.record(peer_errors.FENCING, f"ec2:DescribeInstances failed: {error}")
+        raise
+    peer_errors.record(peer_errors.FENCING, message if verdict == "unknown" else "")
+    return verdict, message
 
 
 def _monitor(account: FencingClient, options: Mapping[str, str]) -> str:

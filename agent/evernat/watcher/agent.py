@@ -307,10 +307,10 @@ def _monitor_data_path(call: Call) -> int:
 
 
 def _open_standby_link(call: Call) -> None:
-    from evernat.kernel import netconfig
+    from evernat.watcher import standby_link
 
     try:
-        netconfig.open_standby_link(call.settings.mac_address)
+        standby_link.prepare(call.settings.mac_address, call.settings.private_ip)
     except OSError as error:  # a start configures the link regardless
         call.log("warning", action=call.action, reason=f"could not bring up the client-facing link: {error}")
 

@@ -13,6 +13,7 @@ import pytest
 
 from _evernat_core.api import ApiError
 from evernat.pacemaker import fence_agent, ocf
+from evernat.state import peer_errors
 from evernat.util.deadline import Deadline
 
 OWN, PEER = "i-0aaaaaaaaaaaaaaaa", "i-0bbbbbbbbbbbbbbbb"
@@ -225,6 +226,21 @@ def test_a_running_host_is_not(account: Any, capsys: pytest.CaptureFixture[str])
     account.peer = "running"
     assert run(**OFF) == 1
     assert capsys.readouterr().err == f"not fenced: EC2 reports that {PEER} is running\n"
+
+
+@pytest.mark.parametrize(
+    ("response", "reason"),
+    [
+        (ApiError("RequestLimitExceeded"), "ec2:DescribeInstances failed: RequestLimitExceeded"),
+        ({}, "EC2 does not list this instance"),
+        ({OWN: "running", PEER: ""}, f"EC2 returned no state for {PEER}"),
+    ],
+)
+def test_an_unknown_state_is_stored_for_the_status_until_ec2_tells_it(account: Any, response: Any, reason: str) -> None:
+    account.states = Mock(side_effect=[response, {OWN: "running", PEER: "running"}])
+    assert run(**OFF) == 1
+    assert reason in peer_errors.read(peer_errors.FENCING)
+    assert (run(**OFF), peer_errors.read(peer_errors.FENCING)) == (1, "")
 
 
 def test_a_host_that_is_stopping_is_fenced_once_it_has_stopped(account: Any, monkeypatch: pytest.MonkeyPatch) -> None:
