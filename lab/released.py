@@ -31,8 +31,8 @@ WITH_SERVICES = {
     "9af6290c": 2,
 }  # which build pairs with a host per zone, too, and in how many zones at most
 # The releases that accept `provision_failover: elastic_ip` in one AZ.
-WITH_SINGLE_AZ_ELASTIC_IP = ("4feba8cc", "62b59f99", "660631d7", "0a3eb19e", "231d6ad4", "b7f770dd", "04dfcc98", "9af6290c")
-WITH_NAT64 = ("62b59f99", "660631d7", "0a3eb19e", "231d6ad4", "b7f770dd", "04dfcc98", "9af6290c")
+WITH_SINGLE_AZ_ELASTIC_IP = RELEASES[RELEASES.index("4feba8cc") :]
+WITH_NAT64 = RELEASES[RELEASES.index("62b59f99") :]
 
 
 class NoHistory(Exception):

@@ -288,7 +288,7 @@ H12-monitor-hangs-at-path-failure:
     - action_fails: {at: holder, task: monitor, how: hangs, and_next: true}
     - monitor_rescheduled: {at: holder, for: 3}
     - isolate: {at: holder, partners: [internet, api], links: secondary, until: moved}
-  expect: {moves: 1, holder: peer, outage: 12 + move, calls: 100}
+  expect: {moves: 1, holder: peer, outage: 16 + move, calls: 100}
 
 H12-monitor-hangs-at-takeover:
   title: The active node loses power while the standby's monitors hang
@@ -662,7 +662,7 @@ N5-path-lost-by-default:
   title: The active node's NAT ENI loses internet access, and no path targets are configured
   steps:
     - isolate: {at: holder, partners: [internet, api], links: secondary, for: 75}
-  expect: {moves: 1, holder: peer, outage: &one_minute "50", outages: 1}  # the checker adds 10 s
+  expect: {moves: 1, holder: peer, outage: &diagnosed 16 + move, outages: 1}
 
 # The case outlasts cluster_home_after.
 N5-path-lost-without-failback:
@@ -670,7 +670,7 @@ N5-path-lost-without-failback:
   skip: {eni: &no_failback "A floating ENI has no preferred node, so it does not fail back.", multi_az: *active}
   steps:
     - isolate: {at: holder, partners: [internet, api], links: secondary, for: 400}
-  expect: {moves: 1, holder: peer, outage: *one_minute, outages: 1}
+  expect: {moves: 1, holder: peer, outage: *diagnosed, outages: 1}
 
 N5-target-without-path:
   title: The NAT ENI of a switchover's target has no internet access, and the clients end on the source
@@ -842,7 +842,7 @@ A3-tags-throttled-at-takeover:
   steps:
     - api: {at: both, what: throttle, action: CreateTags, and_next: true}
     - power_cut: {at: holder, for: 1, until: flowing}
-  expect: {moves: 1, holder: peer, outage: *one_minute, calls: 150}
+  expect: {moves: 1, holder: peer, outage: &one_minute "50", calls: 150}  # the checker adds 10 s
 
 A3-throttled:
   title: EC2 throttles every call

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import itertools
 import sys
 from types import SimpleNamespace
 from xml.etree import ElementTree
@@ -148,7 +149,7 @@ def test_retries_neither_flood_nor_pause_for_two_minutes(pacemaker, interval):
         pacemaker.now += interval
     times = [*pacemaker.refreshed_at, end]
     assert len(times) <= 15
-    assert max(later - earlier for earlier, later in zip(times, times[1:])) <= 81
+    assert max(later - earlier for earlier, later in itertools.pairwise(times)) <= 81
 
 
 def test_a_clock_that_is_set_back_does_not_end_the_retries(pacemaker):

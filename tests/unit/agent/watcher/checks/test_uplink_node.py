@@ -37,6 +37,8 @@ def test_only_the_peer_counts(monkeypatch: pytest.MonkeyPatch, succeeded: bool, 
 def test_a_monitor_that_hangs_in_a_repair_prevents_no_failover(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(uplink_node, "attrd", Mock(return_value=(True, 'name="x" host="nat-b" value="1"')))
     with MonitorLock("eipalloc-1") as is_locked:
-        assert is_locked and NODE.has_standby()
+        assert is_locked
+        assert NODE.has_standby()
         with Lock("eipalloc-1", Deadline(0), "start") as starts, MonitorLock("eipalloc-1") as repairs:
-            assert not starts and not repairs
+            assert not starts
+            assert not repairs
