@@ -5,7 +5,7 @@
 import pytest
 
 from tests.simulation import checks
-from tests.simulation.ec2 import CLUSTER
+from tests.simulation.ec2 import CLUSTER, FOREIGN
 from tests.simulation.scenario import FOREVER, Fault, Scenario
 from tests.simulation.search import describe
 from tests.simulation.world import World
@@ -99,3 +99,18 @@ def test_a_slow_trace_that_passes_is_withdrawn(monkeypatch):
 def test_a_failover_sends_its_route_with_the_address(latency):
     sent = {action: at for at, _node, action in reversed(run(Fault("crash"), latency=latency).calls)}
     assert sent["ReplaceRoute"] - sent["AssociateAddress"] < 0.2 * latency + 0.01
+
+
+def test_the_routes_that_a_start_read_before_a_bypass_do_not_undo_it():
+    world = World(
+        Scenario(
+            (
+                Fault("crash"),
+                Fault("api", "b", 12, after=1.35, failure="throttled", action="DescribeAddresses"),
+                Fault("api", "b", 40, after=3, failure="no request", action="DescribeRouteTables"),
+                Fault("operator bypasses", after=1),
+            )
+        )
+    )
+    assert has_moved(world)
+    assert world.services["a"].state["routes"] == {"a/0": FOREIGN}

@@ -58,7 +58,7 @@ class RouteMover:
         self._last_known = LastKnown(settings.allocation_id)
         self._targets: dict[Route, Target] | None = None
         self._reader: threading.Thread | None = None
-        self._read_began = -math.inf
+        self._read_began = self._read_ended = -math.inf
         self._default_writers: list[threading.Thread] = []
         self._nat64_writers: list[threading.Thread] = []
         self._errors_before = 0
@@ -68,10 +68,13 @@ class RouteMover:
         """Read the routes. Raise ApiError."""
         self._read_began = self._now()
         self._targets = client.read_routes(self._tables, timeout)
+        self._read_ended = self._now()
 
     def prefetch(self) -> None:
         """Start a read in the background, unless the latest one is recent."""
         if self._tables and self._now() - self._read_began >= REREAD_SECONDS:
+            if self._now() - self._read_ended >= REREAD_SECONDS:
+                self._targets = None  # the result may predate a bypass, so it is now only the last known state
             self._read_began = self._now()
             self._reader = threading.Thread(target=self._read_separately, daemon=True)
             self._reader.start()
