@@ -9,3 +9,5 @@ bugfixes:
     unmonitored. The new ``evernat-recovery.timer`` has Pacemaker probe the resource again, also on a cluster that is already in this state. If that does not
     help, ``evernat status`` says to stop the instance.
   - An instance that is short of CPU time keeps forwarding. The NAT resource's monitor may take ten minutes, instead of 20 s.
+  - >-
+    On Debian 12, a path failure causes a failover, and a node with outdated settings is detected. The watcher could not read its peer's attributes there.

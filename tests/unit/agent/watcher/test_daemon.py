@@ -101,6 +101,13 @@ def test_the_attributes_of_a_service_end_with_its_name(begin: Begin) -> None:
     assert names == ["barred-nat-b", "replica-nat-b", "path-nat-b", "wanted-nat-b"]
 
 
+def test_pacemakers_tools_do_not_inherit_the_nodes_name(begin: Begin, monkeypatch: pytest.MonkeyPatch) -> None:
+    """On Debian 12, it would hide the peer's attributes, and a path failure would cause no failover."""
+    monkeypatch.setenv("OCF_RESKEY_CRM_meta_on_node", "nat-a")
+    assert begin(CRM_meta_on_node="nat-a").holder is not None
+    assert "OCF_RESKEY_CRM_meta_on_node" not in os.environ
+
+
 def test_an_attribute_of_another_name_leaves_the_others_as_they_are(begin: Begin) -> None:
     assert begin(replication="true", attribute="must-keep-off").replica.attribute.name == "replica"
 
