@@ -7,7 +7,7 @@ import pytest
 from tests.simulation.scenario import Fault, Scenario
 from tests.simulation.search import describe
 from tests.simulation.sweep import JITTER_SECONDS, MOMENT, MOVES, SWITCHOVER, Sweep, time_of
-from tests.simulation.world import World
+from tests.simulation.world import FIRST_FAULT_AT, World
 
 LEASE = "evernat:serves"
 SLOW_ASSOCIATION = (("AssociateAddress", 2.0),)
@@ -57,9 +57,10 @@ def test_packet_loss_does_not_end_the_wait_for_a_rollback(seconds):
 
 
 def test_a_target_that_cannot_return_the_address_keeps_it_in_a_partition():
-    broken_route = Fault("api", "b", 40, failure="refused", action="ReplaceRoute", spares_dry_runs=True)
-    no_return = Fault("api", "b", 40, after=10, failure="refused", action="AssociateAddress")
-    world = run(broken_route, SWITCHOVER, no_return, Fault("partition", seconds=30, after=45))
+    sweep = Sweep(MOVES["rollback of a route"])
+    before_the_call = sweep.begins_at - sweep.scenario.latency - FIRST_FAULT_AT
+    no_return = Fault("api", "b", 20, after=before_the_call, failure="refused", action="AssociateAddress")
+    world = run(*sweep.scenario.faults, no_return, Fault("partition", seconds=30, after=30), propagation=2)
     assert world.services["a"].moves == 1, describe(world)
     assert "/run/evernat-a.returning" not in world.nodes["b"].files  # it would suppress leases during later actions
 
