@@ -1126,3 +1126,82 @@ releases:
         name: clusters
         namespace: null
     release_date: '2027-01-08'
+  0.9.0:
+    changes:
+      bugfixes:
+      - A lost probe, followed by a network partition at the end of a switchover,
+        no longer moves the Elastic IP back.
+      - An instance no longer writes a lease for an Elastic IP that it has just lost.
+        That lease delayed its own failover by up to 12 s if the other instance failed
+        during a switchover, after a rollback or after a pause.
+      - An instance that is short of CPU time keeps forwarding. The NAT resource's
+        monitor may take ten minutes, instead of 20 s.
+      - If the source of a switchover fails after a rollback, the target takes over
+        without waiting for the rollback to take effect.
+      - On Debian 12, a path failure causes a failover, and a node with outdated settings
+        is detected. The watcher could not read its peer's attributes there.
+      - One lost request to a slow EC2 API no longer delays a failover by 30 s, and
+        tags that arrive out of order no longer delay it by 12 s.
+      - Replacing the watcher on the target of a switchover no longer stops NAT on
+        both instances.
+      - The cluster recovers from a failed stop without fencing. It could leave the
+        clients without NAT beside a healthy standby, or leave NAT and the watcher
+        unmonitored. The new ``evernat-recovery.timer`` has Pacemaker probe the resource
+        again, also on a cluster that is already in this state. If that does not help,
+        ``evernat status`` says to stop the instance.
+      - The maintenance window, package scripts and Terraform's replacement of an
+        instance also leave a node running whose peer has just failed.
+      - With Elastic IP failover, a standby that had never been active or rebooted
+        dropped the client packets that reached it. Until it had been active since
+        its boot, it also counted the cluster's pings as martians. The upgrade corrects
+        existing standbys.
+      - '``site`` no longer restarts a node with an old Corosync key, or terminates
+        one with ``state: absent``, that has taken over during the run.'
+      - '``upgrade --check`` no longer fails if the active node has pending updates.'
+      - '``upgrade`` no longer restarts or reboots a node that has taken over, or
+        is about to, because its peer failed during the installation. It fails with
+        the reason, and the next run does the remaining restarts and reboots.'
+      - trial - a long trial no longer fills the test client's ``/run``, and the test
+        instances no longer terminate after four hours if the plan needs more.
+      - trial - a test client that has died, or has paused during a fault, is an error.
+        Previously, the report could show 0.0 s of downtime for it, or blame the cluster.
+        No further fault is injected, and the earlier results are still printed and
+        saved.
+      - trial - a test server that is short of CPU no longer falls behind with its
+        replies, which counted as downtime.
+      - trial - the report says so if the traffic did not settle after a fault.
+      - trial - the results are printed before they are saved, and also if the clean-up
+        fails. A ``trial_folder`` that cannot be written stops the playbook before
+        the confirmation, and a missing one is created.
+      minor_changes:
+      - An Elastic IP failover writes the default routes along with the address, instead
+        of one EC2 call later.
+      - If a node waits for its peer and cannot read that peer's state or lease from
+        EC2, the journal and ``evernat status`` give the error. They no longer report
+        the peer as running or active, so a network partition with such an error is
+        now the critical problem ``unserved``.
+      - If an action keeps failing on an instance, the webhook and the SNS topic get
+        at most three events an hour about it.
+      - If the active instance loses its path to the internet, the failover begins
+        about 10 s sooner. A fault of only that instance's path that lasts about 9
+        s can now cause a failover, as with ``cluster_path_targets``.
+      - '``verify`` and ``configure`` name all IAM permissions that a recovery needs
+        and the instances'' role lacks, in one warning. It includes ``ec2:DescribeInstanceStatus``,
+        without which a node with a floating ENI does not start alone after both instances
+        were stopped.'
+      release_summary: Released on 2027-01-09. The cluster recovers from two failures
+        in a row, and a path failure costs a third less downtime. No version has run
+        on AWS yet.
+    fragments:
+    - protocol.yml
+    - recovery.yml
+    - speed.yml
+    - state.yml
+    - summary.yml
+    - trial.yml
+    - upgrade.yml
+    modules:
+    - description: (internal) Check that the report of a failover trial can be saved
+      name: trial_report_check
+      namespace: ''
+    release_date: '2027-01-09'
