@@ -31,7 +31,12 @@ EXAMPLES = r"""
     files: [/home/user/trial-nat.json, /home/user/trial-nat.svg]
 """
 
-RETURN = r"""#"""
+RETURN = r"""
+msg:
+  description: Why the report cannot be saved, and how to fix that.
+  type: str
+  returned: failure
+"""
 
 import errno
 import os

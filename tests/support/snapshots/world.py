@@ -156,7 +156,7 @@ class Scene:
     blocks_clients: bool = False  # the user's rules in FORWARD do
     fails: str = ""  # a module
     exit_code: int = 0
-    leaving: list[str] = field(default_factory=list)  # running hosts that are no longer configured
+    leaving: list[str] = field(default_factory=list)  # the host to drain at the first call, and at the next
 
     def answer(self, name: str, arguments: Mapping[str, Any], past: Sequence[Mapping[str, Any]]) -> Any:
         """name: of a module, or empty for a command. past: the notes until now, the last of this task."""
@@ -267,8 +267,8 @@ class Scene:
 
             def with_leaving(wanted: Any, options: Any, variables: Any, outcome: Any) -> None:
                 provision(wanted, options, variables, outcome)
-                if self.leaving:
-                    outcome.leaving = [self.leaving.pop()]
+                is_repeated = "__provision_result" in variables  # each task runs in a process of its own
+                outcome.leaving = self.leaving[1:] if is_repeated else self.leaving[:1]
 
             handler._provision = with_leaving
         assert stand_ins.get(name, {}).keys() <= vars(sys.modules[action]).keys()  # or the real function would run
