@@ -450,7 +450,7 @@ a trial ends before its first fault:
     __trial_failure: "Start the server: no capacity"
     __trial_fault_result: {unreachable: true, msg: ssh has no route}
     __trial_measured: {stdout: "", stderr: "EC2 refuses.\n"}
-  shows: [run.yml: Report the results, run.yml: Fail if the trial ended early, __trial_unreached, __trial_ec2]
+  shows: [main.yml: Report the results, main.yml: Fail if the trial ended early, __trial_unreached, __trial_ec2]
 a trial's client has sent nothing, and no ICMP error came:
   role: trial
   with: {__trial_before: {results: [&silent {settled: false, probes: 0, moment: 0}, *silent]}, item: [*silent, *silent], __trial_causes: []}
