@@ -451,13 +451,17 @@ a trial ends before its first fault:
     __trial_fault_result: {unreachable: true, msg: ssh has no route}
     __trial_measured: {stdout: "", stderr: "EC2 refuses.\n"}
   shows: [main.yml: Report the results, main.yml: Fail if the trial ended early, __trial_unreached, __trial_ec2]
-a trial's client has sent nothing, and no ICMP error came:
+a trial's client has no stable connection, and no ICMP error came:
   role: trial
-  with: {__trial_before: {results: [&silent {settled: false, probes: 0, moment: 0}, *silent]}, item: [*silent, *silent], __trial_causes: []}
+  with:
+    __trial_before: {results: [&silent {settled: false, probes: 0, moment: 0}, *silent]}
+    __trial_causes: []
+    __trial_has_icmp_errors: false
+    item: [*silent, *silent]
   shows: [__trial_icmp, fault.yml: Check that the client's traffic flows, fault.yml: Fetch the client measurements]
-an ICMP error came to the second client alone:
+an ICMP error came to a client:
   role: trial
-  with: {__trial_before: {results: [{icmp_errors: false}, {icmp_errors: true}]}}
+  with: {__trial_has_icmp_errors: true}
   shows: [__trial_icmp]
 a host does not answer whether the pair is sound:
   role: trial
