@@ -140,7 +140,7 @@ def test_a_failure_that_ends_within_a_second_gets_no_probe(pacemaker):
     assert pacemaker.refreshed_at == []
 
 
-@pytest.mark.parametrize("interval", [0.2, TIMER_SECONDS])
+@pytest.mark.parametrize("interval", [2, TIMER_SECONDS])
 def test_retries_neither_flood_nor_pause_for_two_minutes(pacemaker, interval):
     pacemaker.record(*FAILED_STOP)
     end = pacemaker.now + 600
