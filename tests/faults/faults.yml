@@ -9,7 +9,7 @@ subsets:
     eni: [H1-power-cut, C4-standby-mode, E1-detach-stuck]
   ci:
     elastic_ip: [H1-power-cut, "H4-taker-dies[AssociateAddress]", C4-planned-move, N1-ring-cut, A2-associate-denied-at-planned-move,
-      "A8-denied-once-at-takeover[ReplaceRoute]"]
+      "A8-denied-once-at-takeover[ReplaceRoute]", H12-monitor-and-stop-killed]
     eni: [H1-power-cut, C2-corosync-killed-alone, C4-standby-mode, N1-ring-cut, N3-nothing-between, N8-back-while-throttled, A3-throttled,
       E1-detach-stuck, K1]
     multi_az: [H1-power-cut, N3-nothing-between]
@@ -28,7 +28,7 @@ subsets:
   # One case for each way in which a node is fenced, or must not be.
   fencing:
     eni: [H1-power-cut, H2-standby-power-cut, H4-pause-long, "H5-pause-short[holder]", H8-both-power-cut, C2-corosync-killed, C4-standby-mode,
-      N1-ring-cut, "N1-ring-cut-without-api[both]", N3-holder-isolated, "N8-heals-at-fencing[10]"]
+      N1-ring-cut, "N1-ring-cut-without-api[both]", N3-holder-isolated, "N8-heals-at-fencing[10]", H12-monitor-and-stop-killed]
   soak:
     elastic_ip: [L1-left-alone, N3-nothing-between]
 
