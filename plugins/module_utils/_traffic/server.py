@@ -52,7 +52,7 @@ class UdpEcho(asyncio.DatagramProtocol):
 
     def datagram_received(self, data: bytes, addr: tuple[str, int]) -> None:
         self._answer(data, addr)
-        for _ in range(MAX_BATCH_PROBES):
+        for _unused in range(MAX_BATCH_PROBES):
             try:
                 probe, peer = self._receiver.recvfrom(MAX_PROBE_BYTES)
             except BlockingIOError:

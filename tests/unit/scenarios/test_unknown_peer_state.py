@@ -93,7 +93,7 @@ def lose_quorum(host: Host) -> None:
     host.outputs[" ".join(commands.CRM_MON_COMMAND)] = (0, monitor)
 
 
-def bar(host: Host, code: str) -> None:
+def set_verdict(host: Host, code: str) -> None:
     host.beat = Heartbeat(time.monotonic() + 1, decision.BARRED, 1, None, code)
 
 
@@ -177,7 +177,7 @@ def test_a_node_that_lost_the_eni_waits_and_gives_the_error(
 ) -> None:
     Ec2(monkeypatch, [code]).shows_eni = action == "DescribeInstanceStatus"
     waits, journal = hold_off()
-    bar(host, decision.PARTITIONED)
+    set_verdict(host, decision.PARTITIONED)
     assert waits
     assert sum(f"ec2:{action} failed: {code}" in line for line in journal) == 1
     assert f"ec2:{action} failed: {code}" in status_text()
@@ -187,7 +187,7 @@ def test_a_node_that_lost_the_eni_waits_and_gives_the_error(
 def test_a_peer_that_took_the_eni_and_runs_is_active(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     Ec2(monkeypatch, ["Timeout"] + ["running"] * 100)
     assert hold_off()[0]
-    bar(host, decision.PARTITIONED)
+    set_verdict(host, decision.PARTITIONED)
     assert "nat-b is active" in status_text()
     assert "Timeout" not in status_text()
 
@@ -207,11 +207,11 @@ def test_an_error_is_forgotten_once_the_peer_responds_or_the_wait_is_long_over(
 ) -> None:
     Ec2(monkeypatch, ["Timeout"])
     hold_off(3)
-    bar(host, decision.ELSEWHERE)
+    set_verdict(host, decision.ELSEWHERE)
     assert "Timeout" not in status_text()
     later = time.monotonic() + 400
     monkeypatch.setattr(time, "monotonic", lambda: later)
-    bar(host, decision.PARTITIONED)
+    set_verdict(host, decision.PARTITIONED)
     assert "Timeout" not in status_text()
 
 
@@ -222,7 +222,7 @@ def test_a_lease_that_cannot_be_read_is_unknown(
 ) -> None:
     host.outputs[" ".join(commands.CRM_MON_COMMAND)] = (0, without_peer(ZONES_MONITOR))
     host.outputs[" ".join(commands.CIB)] = (0, without_member(ZONES_CIB))
-    bar(host, verdict)
+    set_verdict(host, verdict)
     service_ids = [seen.settings.service_id for seen in collector.take(True)]
     witnesses = [eip_witness.Witness(Mock(service_id=each, elastic_ip=each), Recorder()) for each in service_ids]
     client = Mock(now=lambda: 0.0)

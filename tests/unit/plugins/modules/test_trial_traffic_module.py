@@ -22,7 +22,7 @@ def run_module(opened: mock.Mock, **options: float) -> dict[str, Any]:
 
 
 def response(moment: float) -> mock.Mock:
-    return mock.Mock(read=lambda: f'{{"t": {moment}, "kind": "start"}}\n'.encode())
+    return mock.Mock(read=mock.Mock(return_value=f'{{"t": {moment}, "kind": "start"}}\n'.encode()))
 
 
 def test_a_client_is_read_without_a_proxy_and_may_be_silent_at_first() -> None:
