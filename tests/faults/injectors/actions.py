@@ -55,7 +55,9 @@ def action_fails(
         yield
     finally:
         # The launcher's copy stays, because an action that hangs runs it when it continues.
-        scene.pair.run(instance, "sh", "-c", f"rm -f {marker} && cp -p {launcher} {path}.new && mv {path}.new {path}")
+        restore = f"rm -f {marker} && cp -p {launcher} {path}.new && mv {path}.new {path}"
+        if scene.lab.hosts[instance].is_on() or not once:  # a fenced node keeps the wrapper, whose fault is used up
+            scene.pair.run(instance, "sh", "-c", restore)
 
 
 @injector

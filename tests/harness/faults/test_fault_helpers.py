@@ -362,7 +362,7 @@ def test_no_case_begins_when_the_time_is_over_but_the_first_and_the_others_are_n
 def test_a_good_case_in_figures() -> None:
     result = results.of(takeover(), "x.jsonl", 20.0)
     assert result.passed
-    assert (result.moves, result.injections, result.checks) == (1, 1, 13)
+    assert (result.moves, result.injections, result.checks) == (1, 1, 14)
     assert result.outage == pytest.approx(3.01)
     assert result.bound == pytest.approx(12.76)
     assert ("power_cut", 0.0, 10.0) in result.timeline
@@ -386,7 +386,7 @@ def test_a_history_that_was_cut_off_has_a_result() -> None:
 def test_the_counts() -> None:
     played = [results.of(keep(), "a", 1.0), results.of(whole([*keep(), operation(A, 12.0, "stop", 3, 11.0)]), "b", 1.0)]
     assert results.summary(played, ["H7", "H9"]) == (
-        "cases: 2, injections: 2, invariant checks: 26, violations: 1, rows of the table still to do: 2 (H7, H9)"
+        "cases: 2, injections: 2, invariant checks: 28, violations: 1, rows of the table still to do: 2 (H7, H9)"
     )
     told = results.as_json(played, [], fencing="off")
     assert (told["violations"], told["not_played"], told["fencing"]) == (1, 0, "off")

@@ -51,7 +51,7 @@ class PretendedHost:
     def run(self, argv: list[str], **options: Any) -> subprocess.CompletedProcess[str]:
         if argv[0] == "logger":
             self.log(argv[2], argv[3])
-        answers = {"cat": "1\n", "cibadmin": CIB}
+        answers = {"cat": "1\n", "cibadmin": CIB, "crm_mon": "<pacemaker-result/>"}
         return subprocess.CompletedProcess(argv, 0, answers.get(argv[0], ""), "")
 
     def log(self, source: str, text: str) -> None:
