@@ -54,9 +54,11 @@ def action_fails(
     try:
         yield
     finally:
-        # The launcher's copy stays, because an action that hangs runs it when it continues.
-        restore = f"rm -f {marker} && cp -p {launcher} {path}.new && mv {path}.new {path}"
-        if scene.lab.hosts[instance].is_on() or not once:  # a fenced node keeps the wrapper, whose fault is used up
+        # If the one failure got the node fenced, the wrapper can stay: it has removed its own marker.
+        is_fenced = once and not scene.lab.hosts[instance].is_on()
+        if not is_fenced:
+            # The launcher's copy stays, because an action that hangs runs it when it continues.
+            restore = f"rm -f {marker} && cp -p {launcher} {path}.new && mv {path}.new {path}"
             scene.pair.run(instance, "sh", "-c", restore)
 
 

@@ -34,6 +34,7 @@ CIB = """
 <cib><primitive id="eni"><nvpair name="failure-timeout" value="60s"/><op name="monitor" interval="5s" timeout="20s"/>
 </primitive></cib>
 """
+ANSWERS = {"cat": "1\n", "cibadmin": CIB, "crm_mon": "<pacemaker-result/>"}
 
 
 class PretendedHost:
@@ -51,8 +52,7 @@ class PretendedHost:
     def run(self, argv: list[str], **options: Any) -> subprocess.CompletedProcess[str]:
         if argv[0] == "logger":
             self.log(argv[2], argv[3])
-        answers = {"cat": "1\n", "cibadmin": CIB, "crm_mon": "<pacemaker-result/>"}
-        return subprocess.CompletedProcess(argv, 0, answers.get(argv[0], ""), "")
+        return subprocess.CompletedProcess(argv, 0, ANSWERS.get(argv[0], ""), "")
 
     def log(self, source: str, text: str) -> None:
         moment = round(time.monotonic() * 1e6)
@@ -278,6 +278,18 @@ def test_a_secret_in_a_journal_is_found(pair: PretendedPair, tmp_path: Path) -> 
     pair.lab.hosts[A].log("eni(eni)", "using token of i-b")
     result = runner._play(Stage(pair, "off"), ring_cut(), tmp_path)
     assert result.violations == ("I8: the journal of i-a shows the Token of i-b",)
+
+
+def test_a_started_resource_without_a_monitor_is_found(
+    pair: PretendedPair, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    report = '<pacemaker-result><resource id="eni" active="true"><node name="a"/></resource></pacemaker-result>'
+    monkeypatch.setitem(ANSWERS, "crm_mon", report)
+    result = runner._play(Stage(pair, "off"), ring_cut(), tmp_path)
+    assert result.violations == (
+        "I15: at the end i-a shows no running monitor for eni on a",
+        "I15: at the end i-b shows no running monitor for eni on a",
+    )
 
 
 @pytest.fixture
