@@ -19,7 +19,7 @@
       evernat.aws.role_settings:
         role: provision
         others: [router, cluster, monitoring]
-        is_removal: true
+        command: teardown
 
     - name: Remove the AWS resources
       ansible.builtin.import_role:

@@ -51,6 +51,7 @@
       evernat.aws.role_settings:
         role: trial
         others: [provision, router, cluster, monitoring]
+        command: trial
 
     - name: Find the instances
       ansible.builtin.include_role:

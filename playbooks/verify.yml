@@ -12,7 +12,7 @@
 
 - name: Verify the AWS resources
   # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.
-  hosts: "{{ query('evernat.aws.clusters', may_skip=false) if __verify_is_needed | default(true) and 'evernat_preexisting' not in groups else '!all' }}"
+  hosts: "{{ query('evernat.aws.clusters', is_check=true) if __verify_is_needed | default(true) and 'evernat_preexisting' not in groups else '!all' }}"
   strategy: ansible.builtin.linear
   timeout: 0
   gather_facts: false

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Validates settings.router_conntrack, so that plan reports a wrong entry. checks.tf shows local.conntrack_problems.
-# tests/emulator/terraform/test_conntrack_input.py compares the rules with those of plugins/plugin_utils/_router_conntrack.py.
+# tests/emulator/terraform/test_conntrack_input.py compares the rules with those of plugins/plugin_utils/_settings/rules/conntrack.py.
 
 locals {
   conntrack_flag    = [0, 1]

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 #
 # Validates the numbers of the kernel's routing tables and rules in var.settings. checks.tf shows local.routing_problems.
-# tests/emulator/terraform/test_routing_input.py compares the rules with those of plugins/plugin_utils/_routing_numbers.py.
+# tests/emulator/terraform/test_routing_input.py compares the rules with those of plugins/plugin_utils/_settings/rules/routing.py.
 
 locals {
   routing_names = ["router_table", "cluster_route_table", "router_rule_priority", "cluster_rule_priority"]

@@ -16,10 +16,12 @@ description:
   - The lookup fails if C(--limit) selects none of them. No task could report that, because no play would have a host.
   - PRIVATE to the collection. It may change in any release.
 options:
-  may_skip:
-    description: Whether to accept a limit that selects hosts which have nothing to do with the clusters.
+  is_check:
+    description:
+      - Whether the playbook's success says that a cluster is healthy. Run by itself, it then needs a cluster.
+      - Otherwise, the limit may select only hosts that have nothing to do with the clusters.
     type: bool
-    default: true
+    default: false
 """
 
 EXAMPLES = r"""
@@ -39,13 +41,14 @@ from typing import Any
 
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
-from ansible_collections.evernat.aws.plugins.plugin_utils import _limit
+from ansible_collections.evernat.aws.plugins.plugin_utils import _limit, _play
 
 
 class LookupModule(LookupBase):
     def run(self, terms: list[Any], variables: Any = None, **kwargs: Any) -> list[str]:
         self.set_options(direct=kwargs)
         groups, limit = variables["groups"], variables.get("ansible_limit") or ""
-        if problem := _limit.without_cluster(groups, limit, self.get_option("may_skip")):
+        may_skip = _play.is_imported() or not self.get_option("is_check")
+        if problem := _limit.without_cluster(groups, limit, may_skip):
             raise AnsibleLookupError(problem)
         return _limit.cluster_hosts(groups)

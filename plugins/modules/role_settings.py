@@ -22,11 +22,7 @@ options:
   role:
     description: The role whose variables are returned. Their names lose the role's prefix, and secrets are omitted.
     type: str
-  roles:
-    description: Several roles, instead of O(role). The variables of each are returned under the role's name.
-    type: list
-    elements: str
-    default: []
+    required: true
   others:
     description:
       - Additional roles whose variables are validated but not returned. Only those defined for the host are checked.
@@ -34,16 +30,14 @@ options:
     type: list
     elements: str
     default: []
-  is_removal:
-    description: Whether the cluster is about to be removed. A list of Elastic IPs under a wrong name is then an error.
-    type: bool
-    default: false
-    version_added: 0.6.0
-  is_lenient:
-    description: Only convert the variables of O(role), and never fail. An invalid value is returned as it is.
-    type: bool
-    default: false
-    version_added: 0.8.0
+  command:
+    description:
+      - What the variables are read for. V(deploy) fails on any problem.
+      - The others fail only if they cannot read a variable that they use, and warn of the remaining problems.
+    type: str
+    choices: [deploy, replacement, switchover, teardown, trial, upgrade]
+    default: deploy
+    version_added: 0.9.0
   needs_all_nodes:
     description: Fail if C(serial) or the strategy lets the play run the nodes of a cluster at different times.
     type: bool

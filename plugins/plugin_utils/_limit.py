@@ -25,7 +25,7 @@ def cluster_hosts(groups: Groups) -> list[str]:
 def without_cluster(groups: Groups, limit: str, may_skip: bool) -> str:
     """Return an error if the limit selects no cluster, or "".
 
-    may_skip: accept a limit that selects unrelated hosts, because the user's playbook may import ours among others.
+    may_skip: accept a limit that selects unrelated hosts, because the user's playbook may have plays for them.
     """
     clusters = cluster_hosts(groups)
     if not limit or _selected(groups, limit, clusters):

@@ -1,15 +1,41 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Find the keywords of a user's play with which a role cannot work. PRIVATE to the collection."""
+"""Find the keywords of a user's play with which a role cannot work, and the user's playbooks.
+
+PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
+import os
 from collections.abc import Collection, Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
+from ansible import context
+
+PLAYBOOKS_DIR = Path(__file__).resolve().parents[2] / "playbooks"
 # These let a host run ahead of the others. Mitogen's variants have the same names with a prefix.
 UNSYNCHRONIZED_STRATEGIES = ("free", "host_pinned")
+
+
+def is_imported() -> bool:
+    """Return whether the command line names a playbook of the user's, which may do other work besides ours."""
+    return not all(map(_is_ours, context.CLIARGS.get("args", ())))
+
+
+def project_folders() -> list[str]:
+    """Return the folder of each playbook on the command line. For one of ours, that is the working directory."""
+    playbooks = context.CLIARGS.get("args", ())
+    folders = (os.getcwd() if _is_ours(each) else os.path.dirname(os.path.abspath(each)) for each in playbooks)
+    return list(dict.fromkeys(folders))
+
+
+def _is_ours(playbook: str) -> bool:
+    if os.path.isfile(playbook):
+        return Path(playbook).resolve().parent == PLAYBOOKS_DIR
+    return playbook.startswith("evernat.aws.")
 
 
 def strategy_of(task: Any, templar: Any) -> str:

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Validate the NAT64 settings of the `router` role, and assign transit addresses. No I/O. PRIVATE to the collection.
+"""Assign the transit addresses of NAT64 clients. No I/O. PRIVATE to the collection.
 
 A transit address (_evernat_core/transit.py) is part of replicated conntrack entries, so all nodes and releases must
 derive the same one. Its 23 variable bits are:
@@ -14,7 +14,7 @@ derive the same one. Its 23 variable bits are:
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from ipaddress import IPv4Network, IPv6Address, IPv6Network
 from typing import Any
 
@@ -28,34 +28,9 @@ BLOCKS = [*TRANSIT.subnets(4)]
 POOLS, POOL_BITS = 1 << 11, 8
 
 
-def problems(settings: Settings) -> Iterator[str]:
-    """Yield a message for each invalid setting."""
-    services = [each for each in settings.get("services") or [] if isinstance(each, Mapping)]
-    lists = [("router_client_ipv6_cidrs", settings), *(("router_services, client_ipv6_cidrs", s) for s in services)]
-    for name, owner in lists:
-        yield from (f"{name}: {text}" for text in map(_cidr_problem, owner.get("client_ipv6_cidrs") or []) if text)
-    marks = sorted({each["mark"] for each in services if isinstance(each.get("mark"), int)})
-    if settings.get("nat64") and len({*map(_block, marks)}) < len(marks):
-        yield (
-            f"router_services has the marks {marks}. With NAT64, they must not differ by a multiple of {len(BLOCKS)}."
-            " Change a mark, or the node_id from which it is derived."
-        )
-
-
-def _cidr_problem(text: object) -> str:
-    try:
-        network = IPv6Network(str(text), strict=False)
-    except ValueError:
-        network = None
-    if network is None or "/" not in str(text) or "%" in str(text):
-        return f"{text} is not an IPv6 CIDR. Use a form such as 2001:db8:0:1::/64."
-    is_exact = network.network_address == IPv6Address(str(text).partition("/")[0])
-    return "" if is_exact else f"{text} has host bits set. Use {network}."
-
-
 def with_transit(service: Settings) -> dict[str, Any]:
     """Return a service with its `transit` block, which is also one of its IPv4 client networks."""
-    block = str(_block(service.get("mark", 0)))
+    block = str(block_of(service.get("mark", 0)))
     return {**service, "transit": block, "client_cidrs": [*without_transit(service["client_cidrs"]), block]}
 
 
@@ -89,5 +64,5 @@ def link_local(mac: str) -> str:
     return str(IPv6Address(b"\xfe\x80" + bytes(6) + bytes([raw[0] ^ 2]) + raw[1:3] + b"\xff\xfe" + raw[3:]))
 
 
-def _block(mark: int) -> IPv4Network:
+def block_of(mark: int) -> IPv4Network:
     return BLOCKS[mark % len(BLOCKS)]

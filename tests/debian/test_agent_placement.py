@@ -10,7 +10,7 @@ from pathlib import Path
 
 import jinja2
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._setting_ranges import MAX_STICKINESS
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules.ranges import MAX_STICKINESS
 
 from tests.support.debian_pacemaker import RECORDED, as_old
 

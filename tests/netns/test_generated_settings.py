@@ -12,12 +12,12 @@ import json
 from collections import defaultdict
 
 import pytest
-from ansible_collections.evernat.aws.plugins.action.role_settings import HOST_CHECKS, _options
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import specs
 
 from tests.support.settings.consumers import Consumers
 from tests.support.snapshots.flows import printed_by
 
-NAMES = [name for role in HOST_CHECKS for name in _options(role)]
+NAMES = [name for role in specs.NODE_ROLES for name in specs.options(role)]
 # Only commands and checks read these, so they change no file.
 NOT_WRITTEN = {"cluster_egress_url", "cluster_switchover_from", "cluster_switchover_service"}
 

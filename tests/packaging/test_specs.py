@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.specs import DERIVED_VARIABLES
 
 from lab import ROOT
 from tests.support.docs.roles import NAMES, ROLES
@@ -135,7 +135,7 @@ def test_no_fact_hides_a_task_s_own_variable() -> None:
 
 # Tied to something outside of the hosts, or of playbooks other than site.
 UNCHANGED = {
-    *_typos.DERIVED_VARIABLES,
+    *DERIVED_VARIABLES,
     "cluster_home_after",
     "cluster_managed_by",
     "cluster_switchover_from",

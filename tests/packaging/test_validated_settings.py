@@ -30,10 +30,10 @@ SECRETS = {name for name, option in OPTIONS.items() if option.get("no_log")}
 SETTINGS = OPTIONS.keys() - SECRETS
 # The key under which the plugins return the role variables that they have derived from validated settings.
 DERIVED = "variables"
-# The plugins' names for the result of RoleSettings.convert(), and for derived variables.
+# The plugins' names for the result of rendering.values(), and for derived variables.
 CONVERTED = ("given", "derived", f"host['{DERIVED}']")
-# Parts of the validation, to which role_settings passes converted values under their full names.
-VALIDATORS = ("_setting_ranges.py", "_unusable_values.py")
+# The part of the validation that gets converted values under their full names.
+VALIDATORS = ("ranges.py",)
 
 
 def raw_reads(template: str) -> set[str]:

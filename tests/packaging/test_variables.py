@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import jinja2
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils import _typos
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import specs
 from jinja2 import nodes
 
 from lab import ROOT
@@ -34,7 +34,7 @@ def names(text: str, use: str) -> set[str]:
 
 
 def test_each_variable_that_is_read_is_set_somewhere() -> None:
-    known = set(_typos.PLAYBOOK_VARIABLES)
+    known = set(specs.PLAYBOOK_VARIABLES)
     for path in FILES:
         for key, value in entries(yaml.safe_load(path.read_text())):
             known.add(value if key in ("register", "loop_var", "index_var") else key)

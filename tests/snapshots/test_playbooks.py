@@ -15,8 +15,8 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.evernat.aws.plugins.action.role_settings import _options
-from ansible_collections.evernat.aws.plugins.plugin_utils._typos import DERIVED_VARIABLES
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import specs
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.specs import DERIVED_VARIABLES
 
 from tests.support.snapshots.commands import printed
 from tests.support.snapshots.comparison import HERE, compare, files
@@ -186,4 +186,4 @@ def test_each_setting_of_a_role_is_given_in_some_scene_or_case(role: str) -> Non
     """Otherwise nobody would notice if it did not reach its place."""
     cases = yaml.safe_load((HERE / "what-if-roles.yml").read_text()).values()
     given = [*(scene.variables for scene in SCENES.values()), *(case.get("with", {}) for case in cases)]
-    assert _options(role).keys() - {name for each in given for name in each} - DERIVED_VARIABLES - DERIVED == set()
+    assert specs.options(role).keys() - {name for each in given for name in each} - DERIVED_VARIABLES - DERIVED == set()

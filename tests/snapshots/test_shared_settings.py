@@ -14,8 +14,8 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action import nat_host_preflight
-from ansible_collections.evernat.aws.plugins.plugin_utils._provision.checks import existing
-from ansible_collections.evernat.aws.plugins.plugin_utils._shared_settings import VARIABLES
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules import existing
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules.shared import VARIABLES
 
 from tests.support.plugins.fake_host import action, said
 from tests.support.plugins.role_variables import inside

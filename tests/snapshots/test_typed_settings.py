@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible_collections.evernat.aws.plugins.action.role_settings import HOST_CHECKS, _options
-from ansible_collections.evernat.aws.plugins.plugin_utils._typos import DERIVED_VARIABLES
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import specs
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.specs import DERIVED_VARIABLES
 
 from lab import ROOT
 from tests.support import local_playbook
@@ -24,8 +24,8 @@ TEMPLATES = (
 )  # fmt: skip
 DEFAULTS = {
     name: option["default"]
-    for role in HOST_CHECKS
-    for name, option in _options(role).items()
+    for role in specs.NODE_ROLES
+    for name, option in specs.options(role).items()
     if "default" in option and name not in {*DERIVED_VARIABLES, *INVENTORY, "cluster_managed_by"}
 }
 NUMBERS = {name: value for name, value in DEFAULTS.items() if type(value) is int}

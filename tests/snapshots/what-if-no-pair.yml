@@ -371,6 +371,9 @@ no host was configured:
   options: {is_served: false}
 verify is given a value of another type:
   run: verify
+  with: {nat64: soon}
+verify is given a wrong value that it does not use:
+  run: verify
   with: {timeout: soon}
 verify may find no pair:
   run: verify

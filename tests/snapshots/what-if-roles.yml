@@ -336,7 +336,7 @@ the hosts' settings are texts, as -e gives them:
   shows: [provision_drift_check]
 the hosts have Ubuntu:
   role: provision
-  with: {provision_system: ubuntu-22.04}
+  with: {provision_system: ubuntu-24.04}
   shows: [__provision_systems, provision_image_owner, provision_image_name, provision_ssh_user]
 the owner of the VPC was asked for the routes:
   role: provision

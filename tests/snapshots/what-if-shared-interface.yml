@@ -399,6 +399,9 @@ a host has no public address:
   differs: {eipalloc-nat-b-host: gone, eni-nat-b-host: {Association: null}}
 the variables contradict each other:
   run: verify
+  with: {failover: elastic_ip, eni_ip: 10.0.1.100}
+variables that verify does not use contradict each other:
+  run: verify
   with: {spot: true, replace_hosts: false}
 EC2 does not answer verify:
   run: verify

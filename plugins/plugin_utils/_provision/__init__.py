@@ -7,7 +7,7 @@ The action plugins (nat_pair, nat_pair_removal and others) run this code on the 
 each imports only those below it:
 
 plan       the order of the API calls that locate, create, update, bypass or remove a cluster
-checks     validation of the variables and the AWS account before the first change
+checks     validation of the AWS account before the first change. ../_settings checks the variables themselves
 resources  one module per AWS resource type: its desired state, API calls, checks and removal
 model      the cluster as configured and as found in AWS, and the role variables derived from both
 

@@ -6,6 +6,7 @@
 - name: Read the settings
   evernat.aws.role_settings:
     role: cluster
+    command: upgrade
   register: __cluster_wanted  # the validated cluster_* variables
 
 - name: Check for upgrades

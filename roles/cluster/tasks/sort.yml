@@ -8,6 +8,7 @@
 - name: Read the settings
   evernat.aws.role_settings:
     role: cluster
+    command: upgrade
   register: __cluster_wanted  # the validated role variables
 
 - name: Read the cluster status

@@ -7,7 +7,7 @@
 - name: Read the settings of the switchover
   evernat.aws.role_settings:
     role: cluster
-    is_lenient: true  # no validation may stop a switchover
+    command: switchover
     needs_all_nodes: true  # or they would not agree on the one that runs it
   register: __cluster_move_settings
 

@@ -7,6 +7,7 @@
 - name: Read the settings
   evernat.aws.role_settings:
     role: cluster
+    command: upgrade
   register: __cluster_wanted  # the validated cluster_* variables
 
 # __cluster_command is the evernat CLI. Check mode skips this task, because it has not drained the node.

@@ -5,7 +5,7 @@
 - name: Read the settings of the replacement
   evernat.aws.role_settings:
     role: provision
-    is_lenient: true  # the last task validates them
+    command: replacement
   register: __provision_image_settings
 
 - name: Find the instances

@@ -4,9 +4,11 @@
 # Entry point teardown: list a NAT cluster's AWS resources, pause, and remove them. Used by the playbook teardown.
 # Resources are found by tag, so this also works after an interrupted run, with changed variables, or a second time.
 # The action refuses if the variables describe another VPC, Region or account than the cluster's.
-# settings.yml registers the validated role variables as __provision_wanted.
 - name: Read the settings
-  ansible.builtin.import_tasks: "{{ role_path }}/tasks/settings.yml"
+  evernat.aws.role_settings:
+    role: provision
+    command: teardown
+  register: __provision_wanted
 
 - name: Remove the cluster's AWS resources
   module_defaults:

@@ -8,6 +8,7 @@ __provision_systems:
   debian-13: {owner: "136693071363", name: debian-13-a*, user: admin}
   debian-12: {owner: "136693071363", name: debian-12-a*, user: admin}
   ubuntu-24.04: {owner: "099720109477", name: ubuntu/images/hvm-ssd-gp3/ubuntu-noble-24.04-*-server-*, user: ubuntu}
+  # This one cannot be deployed. The other commands still need it for an existing cluster.
   ubuntu-22.04: {owner: "099720109477", name: ubuntu/images/hvm-ssd/ubuntu-jammy-22.04-*-server-*, user: ubuntu}
 
 # The cluster's nodes. create.yml, hosts.yml or verify.yml registers __provision_result.

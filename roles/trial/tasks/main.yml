@@ -5,12 +5,14 @@
 - name: Read the settings
   evernat.aws.role_settings:
     role: trial
+    command: trial
   register: __trial_wanted  # the validated trial_* variables, without the prefix
 
 - name: Read the cluster's settings
   evernat.aws.role_settings:
     role: provision
-    is_lenient: true  # a Terraform cluster has none
+    others: [router, cluster, monitoring]  # this task is outside of these roles, and a Terraform cluster has no provision_ variables
+    command: trial
   register: __trial_provision
 
 # With 0, the kernel would never reset the instance.

@@ -71,6 +71,62 @@ def test_variables_beside_a_playbook_that_imports_site_are_refused(site: Site, t
     assert run.rc == 0, run.tail()
 
 
+def in_folder(site: Site, folder: Path, *arguments: str) -> tuple[int, str]:
+    """Run `ansible-playbook --check` with the project's folder as the working directory."""
+    command = [str(Path(sys.executable).parent / "ansible-playbook"), *arguments, "--check"]
+    done = subprocess.run(
+        command, cwd=folder, env=site.operator.environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT, text=True, timeout=900, check=False,
+    )  # fmt: skip
+    return done.returncode, " ".join(done.stdout.split())
+
+
+def test_variables_in_the_working_directory_are_refused_until_they_take_effect(site: Site, tmp_path: Path) -> None:
+    address = site.ec2.allocate_address()
+    given = {**FILTER, "provision_elastic_ips": [address["PublicIp"]]}
+    project(
+        site, tmp_path, {"pair.yml": site.variables(), "group_vars/all.yml": given, "inventory/hosts.yml": {"all": {}}}
+    )
+    for playbook, refused in (("site", given), ("teardown", ["provision_elastic_ips"])):
+        code, output = in_folder(site, tmp_path, f"evernat.aws.{playbook}", "-e", "@pair.yml")
+        assert code != 0
+        assert [name for name in given if f"{name} is in the group_vars" in output] == [*refused], output
+    outputs = [in_folder(site, tmp_path, "evernat.aws.site", "-e", "@pair.yml", "-e", "@group_vars/all.yml")]
+    (tmp_path / "group_vars").rename(tmp_path / "inventory/group_vars")  # the layout of docs/own-playbooks.md
+    outputs.append(in_folder(site, tmp_path, "evernat.aws.site", "-e", "@pair.yml", "-i", "inventory/hosts.yml"))
+    site.ec2.release_address(AllocationId=address["AllocationId"])
+    for code, output in outputs:
+        assert (code, address["PublicIp"] in output) == (0, True), output
+
+
+def test_a_teams_own_variables_stop_nothing_and_run_no_lookup(site: Site, tmp_path: Path) -> None:
+    secret = f"{{{{ lookup('ansible.builtin.pipe', 'touch {tmp_path}/ran') }}}}"
+    eks = {"cluster_name": "shop", "cluster_endpoint": "https://0123abcd.gr7.eu-west-1.eks.amazonaws.com"}
+    pairs = {"evernat_pairs": {"hosts": {"nat": site.variables(provision_name=None)}}}
+    files = {
+        "all.yml": [{"import_playbook": "evernat.aws.site"}],
+        "group_vars/all.yml": {"cluster_token": secret, "monitoring_interval": "30s"},
+        "inventory/hosts.yml": {"prod": {"hosts": {"web": {}}, "children": pairs}},
+        "inventory/group_vars/all.yml": {"egress_proxy_password": secret, "egress_mode": secret},
+        "inventory/group_vars/prod.yml": {**eks, "cluster_timeout": secret},
+    }
+    code, output = in_folder(site, tmp_path, "all.yml", "-i", project(site, tmp_path, files))
+    assert (code, (tmp_path / "ran").exists()) == (0, False), output
+    assert "cluster_endpoint is set for nat, but not for its nodes, so it has no effect on the NAT" in output
+
+
+def test_the_nodes_play_may_build_the_filter_from_own_variables(site: Site, tmp_path: Path) -> None:
+    egress = {"router_egress": {"mode": "{{ egress_mode }}", "allow": "{{ egress_allow }}"}}
+    plays = [
+        {"hosts": "localhost", "gather_facts": False, "roles": ["evernat.aws.provision"]},
+        {"hosts": "evernat_hosts", "gather_facts": False, "roles": ["evernat.aws.router"], "vars": egress},
+    ]
+    variables = site.variables(provision_put_routes=False, egress_mode="enforce", egress_allow=["api.github.com"])
+    project(site, tmp_path, {"build.yml": plays, "group_vars/all.yml": variables})
+    code, output = in_folder(site, tmp_path, "build.yml")
+    assert code == 0, output
+
+
 @pytest.mark.parametrize("mode", [(), ("--check",)])
 def test_site_refuses_a_limit_without_nodes_before_any_change(site: Site, tmp_path: Path, mode: Any) -> None:
     mark = site.aws.calls.mark()
@@ -119,10 +175,18 @@ def test_a_run_that_would_verify_no_node_fails(site: Site, tmp_path: Path, playb
     assert_refused(site, run, mark, "--limit nat leaves out nat-a and nat-b, so this run would reach no node of nat.")
 
 
-def test_verify_fails_with_a_limit_to_unrelated_hosts(site: Site, tmp_path: Path) -> None:
-    run = play(site, "evernat.aws.verify", "-i", project(site, tmp_path, {}), "--limit", "web")
-    assert run.rc != 0
-    assert "--limit web selects no cluster" in run.output
+@pytest.mark.parametrize("playbook", ["verify", "switchover", "upgrade", "trial"])
+def test_a_limit_to_unrelated_hosts_fails_unless_the_playbook_is_imported(
+    site: Site, tmp_path: Path, playbook: str
+) -> None:
+    web = {"hosts": "web", "gather_facts": False, "tasks": [{"ansible.builtin.debug": {"msg": "The web play ran"}}]}
+    files = {"all.yml": [{"import_playbook": f"evernat.aws.{playbook}"}, web]}
+    arguments = ("-i", project(site, tmp_path, files), "--limit", "web")
+    alone = play(site, f"evernat.aws.{playbook}", *arguments)
+    assert alone.rc != 0
+    assert "--limit web selects no cluster" in alone.output
+    imported = play(site, tmp_path / "all.yml", *arguments)
+    assert (imported.rc, "The web play ran" in imported.output) == (0, True), imported.tail()
 
 
 @pytest.mark.parametrize("playbook", ["site", "verify", "bypass", "finish_bypass", "to_nat_gateways", "teardown"])
@@ -132,9 +196,15 @@ def test_without_an_inventory_the_clusters_name_is_no_limit(site: Site, playbook
     assert "--limit nat selects no cluster, so nothing was checked or changed. Omit --limit" in run.output
 
 
-def test_a_misplaced_variable_and_a_limit_stop_no_emergency_command(site: Site, tmp_path: Path) -> None:
+def test_wrong_variables_and_a_limit_stop_no_emergency_command(site: Site, tmp_path: Path) -> None:
     files = {
         "inventory/group_vars/evernat_pairs.yml": {"cluster_token": 2000},
+        "inventory/group_vars/all.yml": {
+            "router_conntrack": {"nf_conntrack_max": 0},
+            "cluster_maintenance_window": "Sunday",
+            "cluster_region": "europe-west1",
+        },
+        "inventory/host_vars/nat.yml": {"provision_system": "ubuntu-22.04"},
         "inventory/host_vars/nat-a.yml": {"monitoring_topic_arn": "{{ undefined_topic }}"},
     }
     arguments = ("-i", project(site, tmp_path, files), "--limit", "nat")

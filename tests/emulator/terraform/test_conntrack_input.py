@@ -9,7 +9,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._router_conntrack import LOGGERS, RANGES, problems
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules.conntrack import LOGGERS, RANGES, problems
 
 from lab import ROOT
 from tests.support.terraform.deployment import hcl
@@ -58,4 +58,4 @@ def test_both_tools_refuse_the_same_entries(tmp_path: Path) -> None:
     run.apply()
     outputs = run.outputs()
     assert outputs["ranges"] == {name: [*limits] for name, limits in RANGES.items()}
-    assert [*map(essence, outputs["problems"])] == [essence([*problems(*case)]) for case in cases]
+    assert [*map(essence, outputs["problems"])] == [essence([each.text for each in problems(*case)]) for case in cases]

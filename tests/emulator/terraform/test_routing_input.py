@@ -8,8 +8,8 @@ import shutil
 from pathlib import Path
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._routing_numbers import mismatches, router_problems
-from ansible_collections.evernat.aws.plugins.plugin_utils._setting_ranges import problems as range_problems
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules.ranges import problems as range_problems
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules.routing import mismatches, router_problems
 
 from lab import ROOT
 from tests.support.terraform.deployment import hcl
@@ -38,7 +38,8 @@ def first_problem(nodes: int, table: int, cluster_table: int, priority: int, clu
     router = {"table": table, "rule_priority": priority}
     cluster = {"route_table": cluster_table, "rule_priority": cluster_priority}
     out_of_range = range_problems({f"cluster_{name}": value for name, value in cluster.items()})
-    return [*router_problems(router, nodes), *out_of_range, *mismatches(router, cluster, nodes)][:1]
+    found = [*router_problems(router, nodes), *out_of_range, *mismatches(router, cluster, nodes)]
+    return [each.text for each in found[:1]]
 
 
 @pytest.mark.usefixtures("installed")

@@ -7,8 +7,8 @@ from __future__ import annotations
 import shutil
 
 import pytest
-from ansible_collections.evernat.aws.plugins.action.role_settings import _options
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings_types import convert_all
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import specs
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.values.conversion import convert_all
 
 from lab import ROOT
 from tests.support.settings.examples import example
@@ -24,7 +24,7 @@ READ_AS = {
     "monitoring_topic_arn": "local.topic_arn",
     "router_sync_port": "local.sync_port",
 }
-OPTIONS = {name: _options(name.partition("_")[0])[name] for name in READ_AS}
+OPTIONS = {name: specs.options(name.partition("_")[0])[name] for name in READ_AS}
 DEFAULTS = {name: option["default"] for name, option in OPTIONS.items()}
 WRAPPER = f"""
 variable "given" {{}}

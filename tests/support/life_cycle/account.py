@@ -12,9 +12,9 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
 from ansible_collections.evernat.aws.plugins.module_utils._aws import client
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import reader
 from botocore.awsrequest import AWSResponse
 from werkzeug.test import create_environ, run_wsgi_app
 
@@ -65,7 +65,7 @@ class FaultyAccount(Account):
         self._new_gateway_hangs = False
         aws.settings.nat_gateway_delay = GATEWAY_SECONDS
         self._connect_directly(self.ec2)
-        patch.setattr(RoleSettings, "pair_settings", remembered(RoleSettings.pair_settings))
+        patch.setattr(reader, "read", remembered(reader.read))
         patch.setattr(World, "follow", self._virtual(World.follow))
         patch.setattr(nat_gateways, "_obstacle", functools.partial(self._obstacle, nat_gateways._obstacle))
 

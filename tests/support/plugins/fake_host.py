@@ -8,10 +8,9 @@ from types import SimpleNamespace
 from typing import Any
 from unittest import mock
 
-from ansible.playbook.task import Task
 from ansible.template import Templar
 
-from tests.support.plugins.role_variables import LOADER
+from tests.support.plugins.role_variables import LOADER, bare_task
 
 
 def said(stdout: str = "", rc: int = 0, stderr: str = "") -> dict[str, Any]:
@@ -20,7 +19,7 @@ def said(stdout: str = "", rc: int = 0, stderr: str = "") -> dict[str, Any]:
 
 def action(kind: Any, answers: Any, is_check: bool = False, **options: Any) -> Any:
     """Return an action plugin whose commands and modules get `answers` in order. The mock `host` records them."""
-    task = Task()
+    task = bare_task()
     task.args, task.check_mode, task.async_val = options, is_check, 0
     connection = mock.Mock(_shell=SimpleNamespace(tmpdir="none"))
     made = kind(task, connection, None, LOADER, Templar(LOADER, variables={}), None)

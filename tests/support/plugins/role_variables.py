@@ -5,13 +5,19 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
+from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
+from ansible.playbook.task import Task
 from ansible.template import Templar
-from ansible_collections.evernat.aws.plugins.action import role_settings
+from ansible.vars.manager import VariableManager
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import provisioned, reader, specs
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.names.misplaced import Scope
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.places import Context
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.problem import texts
 
 LOADER = DataLoader()
 
@@ -24,11 +30,24 @@ def loaded(path: Path) -> dict[str, Any]:
         return LOADER.load_from_file(str(path), cache="none") or {}
 
 
-def module(kind: type[role_settings.ActionModule] = role_settings.ActionModule) -> role_settings.ActionModule:
-    """Return an action plugin that can validate settings, but cannot run a task."""
-    made = kind.__new__(kind)
-    made._templar = Templar(LOADER, variables={})
-    return made
+class Judged(NamedTuple):
+    """Settings, with the text of each problem."""
+
+    settings: dict[str, Any]
+    problems: list[str]
+    warnings: list[str]
+
+
+def bare_task() -> Task:
+    """Return a task whose inventory is empty."""
+    task = Task()
+    task._loader = LOADER
+    task._variable_manager = VariableManager(LOADER, InventoryManager(LOADER, parse=False))
+    return task
+
+
+def context() -> Context:
+    return Context(bare_task(), Templar(LOADER, variables={}))
 
 
 def inside(role: str, given: Mapping[str, Any], host: str = "localhost") -> dict[str, Any]:
@@ -39,11 +58,20 @@ def inside(role: str, given: Mapping[str, Any], host: str = "localhost") -> dict
 
 @functools.cache
 def _of_role(role: str, folder: str) -> dict[str, Any]:
-    return loaded(role_settings.ROLES_DIR / role / folder / "main.yml")
+    return loaded(specs.ROLES_DIR / role / folder / "main.yml")
 
 
-def judged(given: Mapping[str, Any], host: str = "localhost") -> role_settings.Validated:
-    """Validate a user's variables as `site` does without AWS."""
+def judged(given: Mapping[str, Any], host: str = "localhost") -> Judged:
+    """Validate a user's variables as `site` does without AWS, if they are passed with -e."""
     variables = inside("provision", given, host)
-    validated = module().pair_settings(variables)
-    return validated._replace(problems=[*validated.problems, *module().deployment_problems(variables)])
+    reading = provisioned.read_own(context(), variables)
+    if reading.settings:
+        reading = reading._replace(nodes=[Scope("nat-a", [], variables, extra=given)])
+        reading = provisioned.deployment(context(), variables, reading, is_site=True)
+    return Judged(reading.settings, texts(reading.problems), reading.warnings)
+
+
+def read(variables: Mapping[str, Any], role: str, others: Collection[str] = ()) -> Judged:
+    """Read the variables as a task inside the role does. With `others`, the task is outside of all roles."""
+    reading = reader.read(context(), variables, [role, *others], [] if others else [role])
+    return Judged(reading.settings[role], texts(reading.problems), reading.warnings)

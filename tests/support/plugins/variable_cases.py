@@ -6,6 +6,9 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.problem import Problem
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules import everything
+
 MANY = [{"name": name, "subnet_id": f"subnet-{name}", "route_table_ids": [f"rtb-{name}"]} for name in "abcdefghi"]
 HOMES = MANY[:2]
 ABSENT = {**MANY[0], "name": "z", "route_table_ids": ["rtb-z"], "state": "absent"}
@@ -121,10 +124,6 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
         {"eni_ip": "", "eni_ip_count": 2},
         "provision_eni_ip_count is 2: set provision_eni_ip to the first of these addresses.",
     ),
-    "nobody who may log in": (
-        {"admin_cidrs": []},
-        "provision_admin_cidrs is empty: Ansible could not reach the hosts.",
-    ),
     "no address": ({"eni_ip": "10.0.1.256"}, "provision_eni_ip: 10.0.1.256 is not an IPv4 address."),
     "a host without a subnet": (
         {**OF_SERVICES, "hosts": [HOMES[0], {"name": "b", "route_table_ids": ["rtb-b"]}]},
@@ -145,3 +144,8 @@ CASES: dict[str, tuple[dict[str, Any], str]] = {
     ),
     "both kinds": ({**OF_SERVICES, "eni_ip": "10.0.1.7"}, "provision_eni_ip is for a single-AZ cluster."),
 }
+
+
+def problems_of(wanted: Any) -> list[Problem]:
+    """Return the problems in the converted variables of the role provision."""
+    return everything.problems({"provision": wanted}, everything.Host("localhost", {}, ["provision"], wanted), [])

@@ -14,10 +14,11 @@ from ansible.template import Templar
 from tests.support.snapshots.expressions import as_template, complete_result, walk_tasks  # sets up the plugin loader
 
 # isort: split
-from ansible_collections.evernat.aws.plugins.action import nat_pair_parts, role_settings
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import existing, reader, specs
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.problem import texts
 
 from lab import ROOT
-from tests.support.plugins.role_variables import LOADER, inside, loaded, module
+from tests.support.plugins.role_variables import LOADER, context, inside, loaded
 from tests.support.snapshots.world import FACTS, NO_CLUSTER
 
 HOST = "nat-a"
@@ -53,17 +54,17 @@ def validated(inventory: Variables, given: Variables) -> Node:
     nodes = [node["name"] for node in inventory["cluster_nodes"]]
     magic = {"inventory_hostname": HOST, "groups": {"evernat_hosts": nodes}, "ansible_play_hosts": nodes}
     typed = {**inventory, **given, **magic}
-    derived = module(nat_pair_parts.ActionModule).derive_variables(typed)
-    if problems := [*derived.problems, *module().deployment_problems(typed)]:
-        raise Refused("\n".join(problems))
+    derived, problems, _warnings = existing.read(context(), typed)
+    if problems:
+        raise Refused("\n".join(texts(problems)))
     facts = {name.removeprefix("ansible_"): value for name, value in FACTS.items()}
-    variables = {**inventory, **derived.settings, **given, **magic, "ansible_facts": facts}
+    variables = {**inventory, **derived, **given, **magic, "ansible_facts": facts}
     for role in ROLES:
         variables = inside(role, variables, HOST)
-    result = module()._settings_by_role(variables, ROLES)
-    if problems := [*module().unusable_values(variables, ROLES), *filter(None, [result.get("msg")])]:
-        raise Refused("\n".join(problems))
-    return Node(variables, {role: result[role] for role in ROLES})
+    settings, problems, _warnings = reader.read(context(), variables, ROLES, complete=ROLES)
+    if problems:
+        raise Refused("\n".join(texts(problems)))
+    return Node(variables, {role: specs.without_secrets(role, settings[role]) for role in ROLES})
 
 
 def rendered(node: Node, role: str) -> dict[str, Any]:
@@ -76,8 +77,8 @@ def rendered(node: Node, role: str) -> dict[str, Any]:
         **{f"__{each}_wanted": wanted for each, wanted in node.wanted.items()},
         "hostvars": dict.fromkeys(node.variables["ansible_play_hosts"], results),
         "ansible_check_mode": False,
-        "role_path": str(role_settings.ROLES_DIR / role),
-        "ansible_search_path": [str(role_settings.ROLES_DIR / role)],
+        "role_path": str(specs.ROLES_DIR / role),
+        "ansible_search_path": [str(specs.ROLES_DIR / role)],
     }
     templar = Templar(LOADER, variables=variables)
     cib = {

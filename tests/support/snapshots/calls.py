@@ -25,16 +25,15 @@ from typing import Any
 
 import pytest
 import yaml
-from ansible.playbook.task import Task
 from ansible.template import Templar
 from ansible_collections.evernat.aws.plugins.module_utils._aws import client, executor
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError, MonotonicClock
-from ansible_collections.evernat.aws.plugins.plugin_utils import _regions
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.plan import replacement
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules import regions
 from botocore.config import Config
 
 from lab.aws import Aws, access
-from tests.support.plugins.role_variables import LOADER, inside
+from tests.support.plugins.role_variables import LOADER, bare_task, inside
 from tests.support.snapshots.flows import as_yaml
 from tests.support.virtual_time import VirtualClock
 
@@ -103,7 +102,7 @@ class Account:
             patch.setattr(module, "ThreadPoolExecutor", lambda workers: ThreadPoolExecutor(1))
         patch.setattr(f"{ACTIONS}.nat_pair.time", MonotonicClock())
         patch.setattr(f"{ACTIONS}.nat_pair.controller_public_ip", lambda url: "" if "silent" in url else CONTROLLER)
-        patch.setattr(_regions, "validate", functools.cache(_regions.validate))  # deterministic and slow
+        patch.setattr(regions, "validate", functools.cache(regions.validate))  # deterministic and slow
         # With sequential IDs, sorting by ID gives the order of creation.
         numbers = itertools.count(0xA0000)
         patch.setattr("moto.ec2.utils.random_resource_id", lambda size=8: f"{next(numbers):0{size}x}")
@@ -142,7 +141,7 @@ class Account:
         """Run an action plugin with the given task options, and return its result."""
         self._lines.append(f"{name}{' in check mode' * is_check}")
         self._pauses = 0
-        task = Task()
+        task = bare_task()
         task.action, task.args, task.check_mode, task.async_val = name, options, is_check, 0
         play = {"ansible_play_hosts": ["localhost"], "hostvars": hostvars or {}}
         variables = inside("provision", {**play, **self.variables})
@@ -204,17 +203,17 @@ class Account:
         return CHOSEN.sub(number, text)
 
 
-def remembered(judge: Any) -> Any:
-    """Cache the validation of the variables, which takes longer than everything else."""
+def remembered(read: Any) -> Any:
+    """Cache the reading of the variables, which takes longer than everything else."""
     known: dict[str, Any] = {}
 
-    def judged(action: Any, variables: Mapping[str, Any]) -> Any:
-        key = json.dumps({name: value for name, value in variables.items() if name != "hostvars"})
+    def cached(context: Any, variables: Mapping[str, Any], roles: Any, **options: Any) -> Any:
+        key = json.dumps([{name: value for name, value in variables.items() if name != "hostvars"}, roles])
         if key not in known:
-            known[key] = judge(action, variables)
+            known[key] = read(context, variables, roles, **options)
         return copy.deepcopy(known[key])
 
-    return judged
+    return cached
 
 
 def _patience(step: executor.Step) -> str:

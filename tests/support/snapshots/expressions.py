@@ -28,16 +28,17 @@ from ansible.template import Templar, trust_as_template
 
 init_plugin_loader()  # must precede any import of the collection
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._provision.checks import existing  # noqa: E402
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import specs  # noqa: E402
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules import existing  # noqa: E402
 
-from tests.support.plugins.role_variables import LOADER, inside, loaded, module  # noqa: E402
+from tests.support.plugins.role_variables import LOADER, inside, loaded, read  # noqa: E402
 from tests.support.snapshots.inventories import PAIR, ROOT  # noqa: E402
 from tests.support.snapshots.world import FACTS  # noqa: E402
 
 Raw = Mapping[str, Any]
 CONDITIONS = ("when", "until", "failed_when", "changed_when", "that")
 # For each role, the result that it registers without validation, and whose settings that holds.
-LENIENT = {"cluster": ("__cluster_move_settings", "cluster"), "trial": ("__trial_provision", "provision")}
+ALSO_READ = {"cluster": ("__cluster_move_settings", "cluster"), "trial": ("__trial_provision", "provision")}
 BRANCH = re.compile(r"\{\{.*(\bif\b|\bor\b|\bdefault\()", re.DOTALL)
 
 
@@ -53,13 +54,16 @@ def node_variables(role: str, is_multi_az: bool, overrides: Raw, peer_overrides:
     peer = {name: complete_result(value) for name, value in peer_overrides.items()}
     inventory = inventory_variables(is_multi_az) if role in ("router", "cluster", "monitoring") else PAIR
     variables = inside(role, {**inventory, **magic, **own}, "nat-a")
-    validated = module().validate_role(variables, role, (), is_inside=True)
+    validated = read(variables, role)
     assert not validated.problems, validated.problems
     hostvars = {"nat-a": own, "nat-b": {**own, **peer}}
     registered = {f"__{role}_wanted": validated.settings}
-    if role in LENIENT:
-        name, read_role = LENIENT[role]
-        registered[name] = module().lenient_settings(variables, read_role)
+    if role in ALSO_READ:
+        name, read_role = ALSO_READ[role]
+        registered[name] = {
+            **specs.without_prefix(specs.spec_defaults(read_role)),
+            **read(variables, read_role, [role]).settings,
+        }
     return {"hostvars": hostvars, **registered, **variables, **own}
 
 

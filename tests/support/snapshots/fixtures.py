@@ -7,9 +7,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._misplaced import Scope
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import host_access
-from ansible_collections.evernat.aws.plugins.plugin_utils._ssh import inventory
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import places
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.names.misplaced import Scope
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.access import Inspection, SshAccess
 
 
@@ -18,5 +18,7 @@ def direct_ssh() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(SshAccess, "inspect", lambda access, pair: Inspection(host_access.ssh_port(pair)))
         patch.setattr(SshAccess, "entries", lambda access, hosts: hosts)
-        patch.setattr(inventory, "scopes", lambda task, templar, variables, wanted: [Scope("nat-a", [], variables)])
+        patch.setattr(
+            places, "scopes", lambda context, variables, wanted: [Scope("nat-a", [], variables, extra=variables)]
+        )
         yield

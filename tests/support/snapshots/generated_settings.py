@@ -19,10 +19,11 @@ import yaml
 from tests.support.snapshots.player import template_quickly  # sets up the plugin loader
 
 # isort: split
-from ansible_collections.evernat.aws.plugins.action.role_settings import _options
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import specs
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.values import rendering
 
 from lab import ROOT
-from tests.support.plugins.role_variables import module
+from tests.support.plugins.role_variables import context
 from tests.support.settings import node
 from tests.support.settings.examples import example
 from tests.support.settings.values import SEED, generated
@@ -73,7 +74,7 @@ def outcome(inventory: str, name: str, value: Any) -> dict[str, Any]:
         return {"refusal": str(refusal)}
     meant = checked.wanted[role].get(key)
     if meant is None or name == "router_egress":  # a secret is in no result, and the filter is packed
-        meant = module().convert(checked.variables, [name], {})[0].get(name)
+        meant = rendering.values(context().templar, checked.variables, [name]).get(name)
     is_default = checked.wanted == _usual(inventory).wanted and key in checked.wanted[role]
     usual, written, expected = (
         _rendered(inventory, role, json.dumps(given))
@@ -110,7 +111,7 @@ def cases(name: str, option: Mapping[str, Any]) -> Iterator[tuple[str, Any]]:
 def main() -> None:
     template_quickly()
     for role in node.ROLES:
-        for name, option in _options(role).items():
+        for name, option in specs.options(role).items():
             for inventory, value in cases(name, option):
                 try:
                     result = outcome(inventory, name, value)

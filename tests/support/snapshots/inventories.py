@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils._provision.checks import existing
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules import existing
 
 from lab import ROOT
 

@@ -30,10 +30,10 @@ from collections.abc import Mapping
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule as RoleSettings
 from ansible_collections.evernat.aws.plugins.module_utils._aws import client
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import instances_in, name_of, tag_list, tags_of
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.api import ApiError
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import reader
 
 from lab.aws import Aws
 from tests.support.snapshots.calls import ACTIONS, CHOSEN, READS, Account, in_one_line, remembered
@@ -84,7 +84,7 @@ class WhatIf(Account):
                 if name and CHOSEN.fullmatch(each[key]):
                     self._numbers[each[key]] = f"{each[key].partition('-')[0]}-{name.replace(' ', '-')}"
         self._ids = {name: chosen for chosen, name in self._numbers.items()}
-        self._patch.setattr(RoleSettings, "pair_settings", remembered(RoleSettings.pair_settings))
+        self._patch.setattr(reader, "read", remembered(reader.read))
         self._is_frozen = True
 
     def _all(self, kind: str) -> list[Raw]:

@@ -13,7 +13,7 @@ No I/O. PRIVATE to the collection.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Literal
 
 from ansible_collections.evernat.aws.plugins.module_utils._aws import pair_info
@@ -39,48 +39,63 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources i
     vpc,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources.account import Account
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import alarm_topic_problem, topic_problem
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, public_subnet_problem
+from ansible_collections.evernat.aws.plugins.plugin_utils._topics import alarm_topic_problem, topic_problem
 
+TOPOLOGY_VARIABLES = ("name", "hosts", "failover", "subnet_id", "eni_ip")
+IMAGE_VARIABLES = ("image_id", "image_name", "image_owner")
 MAX_LISTED_SUBNETS = 5  # in one message
 PRIVATE_SSH_HINT = (
     "To connect to the private IPs, list only private networks, or set ansible_host to evernat_private_ip."
 )
 
 
-def problems(account: Account) -> tuple[list[str], list[str]]:
-    """Run all preflight checks and return (errors, warnings)."""
-    conflicts = terraform.conflicts(account.cluster)
-    if conflicts:
+def problems(account: Account, invalid: Collection[str] = ()) -> tuple[list[str], list[str]]:
+    """Run all preflight checks and return (errors, warnings).
+
+    invalid: the variables that have been reset because of an error. The checks that depend on one report nothing.
+    """
+    cluster = account.cluster
+    if conflicts := terraform.conflicts(cluster):
         return conflicts, []
-    errors, warnings = (
-        [*_check_names(account), *(_check_topology(account) or account.cluster.immutable_setting_problems())],
-        [*account.cluster.ignored_setting_warnings(), *account.cluster.bypass.warnings()],
-    )
-    unresolved = [*_check_zone(account)] if account.cluster.wanted["network"] else [*_check_placement(account)]
-    errors += [*unresolved, *_check_leaving(account)]
-    is_placed = account.cluster.subnet_id and account.cluster.route_table_ids
-    if is_placed and not account.cluster.wanted["network"] and not unresolved:
-        network_problems, new_warnings = _check_network(account)
-        errors += [*routes.problems(account), *network_problems, *_check_free_addresses(account)]
-        warnings += new_warnings
-    if account.cluster.wanted["network"] and not unresolved:
-        errors += routes.problems(account)
-        warnings += vpc.warnings(account.cluster)
-    if not unresolved and (is_placed or account.cluster.wanted["network"]):
-        nat64_errors, new_warnings = nat64.preflight(account.cluster)
-        errors += nat64_errors
-        warnings += new_warnings
-    if account.missing or not account.cluster.wanted["admin_cidrs"]:
-        ssh_errors, new_warnings = _check_ssh_access(account)
-        errors += ssh_errors
-        warnings += new_warnings
-    errors += _check_topics(account)
-    admins, clients = account.admin_cidrs, account.cluster.client_cidrs
-    errors += security_groups.problems(account.cluster.wanted, admins, clients, account.served)
-    errors += [*elastic_ips.problems(account), *instances.problems(account), *placement_group.problems(account)]
+    errors: list[str] = []
+    warnings = [*cluster.ignored_setting_warnings(), *cluster.bypass.warnings()]
+
+    def report(messages: Iterable[str], *depends_on: str) -> None:
+        if not any(f"provision_{name}" in invalid for name in depends_on):
+            errors.extend(messages)
+
+    is_new_vpc = bool(cluster.wanted["network"])
+    is_placed = cluster.subnet_id and cluster.route_table_ids
+    unresolved = [*_check_zone(account)] if is_new_vpc else [*_check_placement(account)]
+    report(_check_names(account), "name")
+    report(_check_topology(account) or cluster.immutable_setting_problems(), *TOPOLOGY_VARIABLES)
+    report(unresolved)
+    report(_check_leaving(account), "hosts")
+    if not unresolved and (is_placed or is_new_vpc):
+        report(routes.problems(account), "network", "replace_default_routes")
+        if is_new_vpc:
+            warnings += vpc.warnings(cluster)
+        else:
+            network_errors, network_warnings = _check_network(account)
+            report(network_errors, "client_cidrs", "hosts")
+            report(_check_free_addresses(account), "eni_ip")
+            warnings += network_warnings
+        nat64_errors, nat64_warnings = nat64.preflight(cluster)
+        report(nat64_errors, "network")
+        warnings += nat64_warnings
+    if account.missing or not cluster.wanted["admin_cidrs"]:
+        ssh_errors, ssh_warnings = _check_ssh_access(account)
+        report(ssh_errors, "admin_cidrs")
+        warnings += ssh_warnings
+    errors += _check_topics(account, invalid)
+    rule_errors = security_groups.problems(cluster.wanted, account.admin_cidrs, cluster.client_cidrs, account.served)
+    report(rule_errors, "rules_per_group", "admin_cidrs", "client_cidrs", "monitoring_cidrs", "open_ports")
+    report(elastic_ips.problems(account), "elastic_ips")
+    report(instances.problems(account), "instance_type", *(IMAGE_VARIABLES if account.instance_type else ()))
+    report(placement_group.problems(account), "placement_group")
+    report(key_pair.problems(account), "key_name", "public_key")
     warnings += [*elastic_ips.warnings(account), *instances.warnings(account)]
-    errors += key_pair.problems(account)
     if account.missing:
         warnings += _check_dns(account)
     return errors, warnings
@@ -295,14 +310,18 @@ def _check_free_addresses(account: Account) -> Iterator[str]:
         )
 
 
-def _check_topics(account: Account) -> list[str]:
+def _check_topics(account: Account, invalid: Collection[str]) -> list[str]:
     """Check the SNS topics. Their variables default to those of the role monitoring, so either may be the source."""
     wanted = account.cluster.wanted
     found = {
         "topic_arn": topic_problem(wanted["topic_arn"]),
         "alarm_topic_arn": alarm_topic_problem(wanted.get("alarm_topic_arn") or "", account.region),
     }
-    return [f"provision_{name} or monitoring_{name}: {problem}" for name, problem in found.items() if problem]
+    return [
+        f"provision_{name} or monitoring_{name}: {problem}"
+        for name, problem in found.items()
+        if problem and f"monitoring_{name}" not in invalid
+    ]
 
 
 def _check_ssh_access(account: Account) -> tuple[list[str], list[str]]:

@@ -11,8 +11,8 @@ nodes                the instances; see roles/cluster/meta/argument_specs.yml. W
 eni_id, eni_ip, ...  the ENI and its Elastic IP, if two nodes share one floating ENI instead
 name, region, ...    values passed to every instance unchanged
 
-The `configure` playbook gets the document from the user or the Terraform module (checks/existing.py). The provision
-role builds it from the resources found in AWS (role_input.py).
+The `configure` playbook gets the document from the user or the Terraform module (_settings/existing.py). The
+provision role builds it from the resources found in AWS (role_input.py).
 
 A "service" is an egress IP with its client routes. Its "home" is the node on which it normally runs.
 

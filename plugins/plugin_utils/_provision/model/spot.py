@@ -1,20 +1,14 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Select the NAT instances that run as Spot Instances, and validate provision_spot.
+"""Select the NAT instances that run as Spot Instances.
 
 `wanted` holds the provision role's variables. No I/O. PRIVATE to the collection.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
-from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.settings import (
-    Settings,
-    is_absent,
-    replaces_hosts,
-)
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.settings import Settings, is_absent
 
 
 def hosts(wanted: Settings) -> list[str]:
@@ -24,13 +18,3 @@ def hosts(wanted: Settings) -> list[str]:
     """
     present = [f"{wanted['name']}-{host['name']}" for host in wanted["hosts"] if not is_absent(host)]
     return present[1::2] if wanted["spot"] else []
-
-
-def problems(wanted: Settings) -> Iterator[str]:
-    """Yield an error if Spot is enabled without automatic replacement."""
-    if wanted["spot"] and not replaces_hosts(wanted):
-        why = "cluster_fencing is aws" if wanted["replace_hosts"] else "provision_replace_hosts is false"
-        yield (
-            f"provision_spot is true, and {why}: an interrupted Spot Instance would not be replaced. Remove one of the"
-            " two settings."
-        )

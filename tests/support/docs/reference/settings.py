@@ -10,7 +10,7 @@ from typing import Any
 
 import yaml
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import host_vars
-from ansible_collections.evernat.aws.plugins.plugin_utils._setting_ranges import RANGES
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules.ranges import RANGES
 
 from tests.support.docs import markdown, roles, terraform_module
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils._setting_ranges import RANGES
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules.ranges import RANGES
 
 from _evernat_core.agent_parameters import PARSERS
 from evernat.pacemaker.ocf import Parameter

@@ -3,8 +3,10 @@
 """Test that no message about a setting grows with its value."""
 
 import pytest
+from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule
 
-from tests.support.plugins.role_variables import inside, module
+from tests.support.plugins.fake_host import action
+from tests.support.plugins.role_variables import inside
 
 PAIR = {
     "provision_name": "nat",
@@ -14,8 +16,8 @@ PAIR = {
 
 
 def result(name, value):
-    variables = inside("provision", {**PAIR, name: value})
-    return module().settings(variables, "provision", ("router", "cluster", "monitoring"), is_inside=True)
+    role = name.partition("_")[0]
+    return action(ActionModule, [], role=role, others=["trial"]).run(task_vars=inside(role, {**PAIR, name: value}))
 
 
 @pytest.mark.parametrize(

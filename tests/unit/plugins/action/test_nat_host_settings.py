@@ -10,12 +10,12 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action.nat_host_settings import ActionModule
-from ansible_collections.evernat.aws.plugins.action.role_settings import ROLES_DIR
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import specs
 
 from tests.support.plugins.fake_host import action
 from tests.support.plugins.role_variables import loaded
 
-APPLIED = loaded(ROLES_DIR.parent / "playbooks" / "inventory" / "existing.yml")["evernat_hosts"]["vars"]
+APPLIED = loaded(specs.ROLES_DIR.parent / "playbooks" / "inventory" / "existing.yml")["evernat_hosts"]["vars"]
 MAGIC = {"inventory_hostname": "nat-a", "groups": {"evernat_hosts": ["nat-a", "nat-b"]}}
 OUTPUT = {"cluster_name": "nat", "cluster_region": "eu-west-1", "evernat_owner": "nat-1", **MAGIC}
 

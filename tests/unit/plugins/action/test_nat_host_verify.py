@@ -20,10 +20,8 @@ VARIABLES = {
 }
 
 
-def verified(answer: dict[str, Any], **settings: Any) -> dict[str, Any]:
-    verifying = action(ActionModule, [answer], questions="asked")
-    verifying.settings = lambda *given, is_inside: settings if is_inside else None
-    return verifying.run(task_vars=VARIABLES)
+def verified(answer: dict[str, Any], **variables: Any) -> dict[str, Any]:
+    return action(ActionModule, [answer], questions="asked").run(task_vars={**VARIABLES, **variables})
 
 
 def test_a_finding_fails_the_task() -> None:
@@ -86,7 +84,16 @@ def test_a_module_that_fails_fails_the_task() -> None:
 
 
 def test_with_wrong_settings_no_host_is_asked() -> None:
-    assert verified({"answers": {}}, failed=True, msg="wrong") == {"failed": True, "msg": "wrong"}
+    verifying = action(ActionModule, [], questions="asked")
+    result = verifying.run(task_vars={**VARIABLES, "cluster_nodes": [{"name": "nat-a"}]})
+    assert (result["failed"], result["msg"].split()[0], verifying.host.called) == (True, "cluster_nodes", False)
+
+
+@pytest.mark.parametrize("given", [{"cluster_maintenance_window": "Sunday"}, {"cluster_timeout": 0}], ids=str)
+def test_a_setting_that_the_checks_can_do_without_is_a_warning(given: dict[str, Any]) -> None:
+    result = verified({"answers": {}}, **given)
+    assert "failed" not in result
+    assert [text.split()[0] for text in result["warnings"]] == [*given]
 
 
 def test_the_other_host_speaks_for_itself() -> None:

@@ -14,11 +14,13 @@ from ansible_collections.evernat.aws.plugins.action import nat_pair
 from ansible_collections.evernat.aws.plugins.action.nat_pair import ActionModule, Options
 from ansible_collections.evernat.aws.plugins.module_utils._aws.client import Ec2
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused
-from ansible_collections.evernat.aws.plugins.plugin_utils._cluster_action import ClusterSettings
-from ansible_collections.evernat.aws.plugins.plugin_utils._misplaced import Scope
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import provisioned
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.names.misplaced import Scope
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.problem import texts
 
 from tests.support.plugins.fake_boto import FakeBoto, refusal
-from tests.support.plugins.role_variables import inside, module
+from tests.support.plugins.fake_host import action as build_action
+from tests.support.plugins.role_variables import context, inside
 from tests.support.virtual_time import VirtualClock
 
 PAIR = {"name": "nat", "hosts": [{"name": "a"}, {"name": "b"}]}
@@ -37,10 +39,9 @@ ADMINS = ["10.8.0.0/16"]
 def test_advice_on_limit_appears_only_if_it_is_the_cause(limit: str, advice: str) -> None:
     groups = {"all": ["east"]}
     variables = {"inventory_hostname": "east", "ansible_limit": limit, "ansible_play_hosts": ["east"], "groups": groups}
-    action = module(ActionModule)
-    action._task = SimpleNamespace(check_mode=False)
-    judged = action.pair_settings(inside("provision", {"provision_subnet_id": "subnet-1"}, "east"))
-    settings = ClusterSettings(*judged, nodes=[Scope("east-a", ["evernat_hosts"], {})])
+    action = build_action(ActionModule, [])
+    judged = provisioned.read_own(context(), inside("provision", {"provision_subnet_id": "subnet-1"}, "east"))
+    settings = judged._replace(nodes=[Scope("east-a", ["evernat_hosts"], {})])
     with pytest.raises(Refused, match=f"this run configured none of the nodes of east. {advice}"):
         action._validate(settings, Options("only", is_served=False), variables)
 
@@ -94,8 +95,7 @@ def test_the_controllers_address_is_asked_only_if_it_is_needed(
     monkeypatch.setattr(nat_pair, "SshAccess", Mock())
     monkeypatch.setattr(nat_pair, "build_cluster", Mock())
     monkeypatch.setattr(nat_pair, "Account", lambda pair, controller: controller)
-    action = module(ActionModule)
-    action._task = None
+    action = build_action(ActionModule, [])
     action._discover = lambda wanted, looks: SimpleNamespace(found={}, is_complete=lambda: is_complete)
     options = Options("with", egress_url="https://checkip.example.com")
     controller, _ssh = action._account({"admin_cidrs": admins, "public_addresses": asks}, options, {})
@@ -110,14 +110,20 @@ def test_two_pairs_of_a_run_may_not_have_the_same_route_table() -> None:
         "ansible_play_hosts": ["east", "west", "east-a"],
         "hostvars": dict.fromkeys(("east", "west", "east-a"), same),
     }
-    judged = module(ActionModule).pair_settings(
-        inside("provision", {**same, "provision_subnet_id": "subnet-1"}, "east")
-    )
+    judged = provisioned.read_own(context(), inside("provision", {**same, "provision_subnet_id": "subnet-1"}, "east"))
     with pytest.raises(Refused, match=r"^provision_route_table_ids is the same for several of east, west: rtb-1\."):
-        module(ActionModule)._validate(judged, Options("only"), variables)
+        build_action(ActionModule, [])._validate(judged, Options("only"), variables)
 
 
 def test_a_pair_without_a_name_claims_the_one_that_it_has_in_the_inventory() -> None:
     hostvars = {"east": {}, "west": {"provision_name": "east"}}
-    pairs = module(ActionModule)._clusters({"groups": {}, "ansible_play_hosts": [*hostvars], "hostvars": hostvars})
-    assert [pair["name"] for pair in pairs.values()] == ["east", "east"]
+    found = provisioned.conflicts(context(), {"groups": {}, "ansible_play_hosts": [*hostvars], "hostvars": hostvars})
+    assert texts(found) == ["provision_name is the same for several of east, west: east. Each cluster needs its own."]
+
+
+@pytest.mark.parametrize(("url", "is_refused"), [("", True), ("https://checkip.example.com", False)])
+def test_admin_cidrs_are_needed_unless_the_control_nodes_address_is_detected(url: str, is_refused: bool) -> None:
+    variables = {"groups": {}, "ansible_play_hosts": ["localhost"]}
+    wanted = {"admin_cidrs": [], "public_addresses": True}
+    problems = build_action(ActionModule, [])._run_problems(wanted, Options("with", egress_url=url), variables)
+    assert texts(problems) == [nat_pair.NO_ADMINS_MESSAGE] * is_refused

@@ -15,12 +15,13 @@ import re
 
 import botocore.session
 import pytest
-from ansible_collections.evernat.aws.plugins.action.role_settings import _options
+from ansible_collections.evernat.aws.plugins.action import nat_pair
 from ansible_collections.evernat.aws.plugins.module_utils._aws.executor import Refused, walk
-from ansible_collections.evernat.aws.plugins.plugin_utils._provision.checks import preflight, variables
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.checks import preflight
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.factory import build_cluster
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.plan.factory import build_plan
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources.account import Account, ControlNode
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import specs
 from botocore.validate import ParamValidator
 
 from tests.support.plugins.role_variables import judged
@@ -28,7 +29,7 @@ from tests.support.plugins.sample_pair import PLACE
 from tests.support.settings.examples import example
 from tests.support.settings.values import generated
 
-OPTIONS = _options("provision")
+OPTIONS = specs.options("provision")
 USUAL = {
     "provision_name": "nat",
     "provision_region": "eu-west-1",
@@ -51,7 +52,9 @@ def validated(name, value):
     replaced = REPLACED.get(name, ()) if value and str(value).strip() else ()
     given = {each: usual for each, usual in USUAL.items() if each not in replaced}
     wanted, problems, _warnings = judged({**given, name: value})
-    if problems := problems or variables.problems(wanted, False):
+    if not (problems or wanted["admin_cidrs"]):
+        problems = [nat_pair.NO_ADMINS_MESSAGE]
+    if problems:
         raise Refused("\n".join(problems))
     return wanted
 

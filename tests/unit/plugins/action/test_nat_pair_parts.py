@@ -8,10 +8,12 @@ from typing import Any
 
 import pytest
 from ansible_collections.evernat.aws.plugins.action.nat_pair_parts import ActionModule
-from ansible_collections.evernat.aws.plugins.action.role_settings import ROLES_DIR, Validated
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import existing
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.problem import texts
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.specs import ROLES_DIR
 
 from tests.support.plugins.fake_host import action
-from tests.support.plugins.role_variables import loaded, module
+from tests.support.plugins.role_variables import Judged, context, loaded
 
 SHARED, ZONES = "existing.yml", "existing-zones.yml"
 
@@ -22,9 +24,10 @@ def variables(example: str, changes: dict[str, Any]) -> dict[str, Any]:
     return {**given, **magic, **changes}
 
 
-def judged(example: str, changes: dict[str, Any]) -> Validated:
+def judged(example: str, changes: dict[str, Any]) -> Judged:
     """What the first task of `configure` finds in an example with these changes."""
-    return module(ActionModule).derive_variables(variables(example, changes))
+    derived, problems, warnings = existing.read(context(), variables(example, changes))
+    return Judged(derived, texts(problems), warnings)
 
 
 def test_the_task_fails_with_a_mistake_and_warns_with_and_without_one() -> None:
@@ -45,7 +48,7 @@ def test_the_examples_have_no_problem(example: str) -> None:
 
 
 def test_cluster_nat64_also_configures_the_router() -> None:
-    def with_clients(*cidrs: str) -> Validated:
+    def with_clients(*cidrs: str) -> Judged:
         first, *others = variables(ZONES, {})["cluster_nodes"]
         nodes = [{**first, "client_cidrs": [], "client_ipv6_cidrs": [*cidrs]}, *others]
         return judged(ZONES, {"cluster_nat64": "yes", "cluster_nodes": nodes})

@@ -7,16 +7,18 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-from ansible_collections.evernat.aws.plugins.action.role_settings import (
-    HOST_CHECKS,
+from ansible_collections.evernat.aws.plugins.action import nat_host_preflight
+from ansible_collections.evernat.aws.plugins.action.role_settings import ActionModule
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import existing, specs
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.problem import texts
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.specs import (
+    NODE_ROLES,
     ROLES_DIR,
-    ActionModule,
-    _all_options,
     trust_as_template,
 )
 
 from tests.support.plugins.fake_host import action
-from tests.support.plugins.role_variables import inside, judged, loaded, module
+from tests.support.plugins.role_variables import context, inside, judged, loaded, read
 
 SUBNET, TABLE = "subnet-0123456789abcdef0", "rtb-0123456789abcdef0"
 PAIR = {"provision_name": "nat", "provision_subnet_id": SUBNET, "provision_route_table_ids": [TABLE]}
@@ -112,7 +114,7 @@ def test_ordinary_input_just_works(given: dict[str, Any]) -> None:
 
 
 def test_each_optional_variable_may_be_declared_without_a_value() -> None:
-    optional = [name for name, option in _all_options().items() if not option.get("required")]
+    optional = [name for name, option in specs.options(*specs.CLUSTER_ROLES).items() if not option.get("required")]
     assert "provision_failover" in optional  # the only one that has no default
     assert judged({**dict.fromkeys(optional), **PAIR}).problems == []
 
@@ -154,7 +156,7 @@ def test_no_secret_is_in_a_message(name: str, secret: Any) -> None:
 
 def test_a_secret_that_is_a_template_with_a_mistake_is_in_no_message() -> None:
     given = inside("monitoring", {"monitoring_webhook_token": trust_as_template("{{ SECRET }}")})
-    problems = module().validate_role(given, "monitoring", (), is_inside=True).problems
+    problems = read(given, "monitoring").problems
     assert problems == [
         "monitoring_webhook_token cannot be read: it is an invalid template. To use the text literally, put the YAML"
         " tag !unsafe before it."
@@ -164,15 +166,18 @@ def test_a_secret_that_is_a_template_with_a_mistake_is_in_no_message() -> None:
 def test_a_task_for_several_roles_fails_with_all_mistakes_of_each() -> None:
     wrong = {"router_mark": "x", "router_table": "x", "monitoring_interval": 1}
     given = {**inside("router", {}), **inside("monitoring", {}), **wrong}
-    result = action(ActionModule, [], roles=["router", "monitoring"]).run(task_vars=given)
+    result = action(nat_host_preflight.ActionModule, [], roles=["router", "monitoring"]).run(task_vars=given)
     assert (result["failed"], [name for name in wrong if f"{name} is" not in result["msg"]]) == (True, [])
 
 
-@pytest.mark.parametrize("options", [{"role": "monitoring"}, {"roles": ["monitoring"]}])
-def test_a_task_returns_the_settings_without_secrets_or_fails_and_warns_either_way(options: dict[str, Any]) -> None:
+@pytest.mark.parametrize(
+    ("kind", "options"),
+    [(ActionModule, {"role": "monitoring"}), (nat_host_preflight.ActionModule, {"roles": ["monitoring"]})],
+)
+def test_a_task_returns_the_settings_without_secrets_or_fails_and_warns_either_way(kind: Any, options: Any) -> None:
     def result(interval: Any) -> dict[str, Any]:
         given = {"monitoring_interval": interval, "monitoring_webhook_token": "SECRET", "monitoring_mine": 1}
-        return action(ActionModule, [], **options).run(task_vars=inside("monitoring", given))
+        return action(kind, [], **options).run(task_vars=inside("monitoring", given))
 
     sound, wrong = result("20"), result(trust_as_template("{{ nowhere }}"))
     assert (sound.get("monitoring", sound)["interval"], "SECRET" in str(sound)) == (20, False)
@@ -184,14 +189,16 @@ def test_a_task_returns_the_settings_without_secrets_or_fails_and_warns_either_w
 def test_a_task_for_several_roles_compares_them() -> None:
     known = {"eni_ip": "10.0.1.100", "eni_mac": "02:00:00:00:00:64", "client_cidrs": ["10.0.2.0/24"], "table": 150}
     given = {**inside("router", {}), **{f"router_{name}": value for name, value in known.items()}}
-    result = action(ActionModule, [], roles=["router", "cluster"]).run(task_vars={**given, "router_replication": False})
+    result = action(nat_host_preflight.ActionModule, [], roles=["router", "cluster"]).run(
+        task_vars={**given, "router_replication": False}
+    )
     assert result["msg"].startswith("router_table is 150, and cluster_route_table is 100")
 
 
 def test_the_first_task_of_teardown_validates_the_same_values() -> None:
     """It is outside of the role provision, whose defaults it doesn't know."""
     given = {"inventory_hostname": "localhost", "groups": {}, "provision_name": "My NAT", "provision_timout": 5}
-    problems = module().validate_role(given, "provision", tuple(HOST_CHECKS), is_inside=False).problems
+    problems = read(given, "provision", NODE_ROLES).problems
     assert [problem.split()[4 if problem.startswith("There") else 0] for problem in problems] == [
         "provision_timout.",
         "provision_name",
@@ -230,8 +237,12 @@ def test_both_roles_have_the_same_routing_table(name: str) -> None:
     ids=str,
 )
 def test_harmful_routing_numbers_are_refused_before_provisioning(given: dict[str, int], refused_in: str) -> None:
-    ring = [{"name": name, "route_table_ids": [f"rtb-0123456{name}"]} for name in "abc"]
-    topologies = {"floating": {}, "single": {"provision_failover": "elastic_ip"}, "ring": {"provision_hosts": ring}}
+    ring = [{"name": name, "subnet_id": SUBNET, "route_table_ids": [f"rtb-0123456{name}"]} for name in "abc"]
+    topologies = {
+        "floating": {},
+        "single": {"provision_failover": "elastic_ip"},
+        "ring": {"provision_hosts": ring, "provision_subnet_id": "", "provision_route_table_ids": []},
+    }
     for name, topology in topologies.items():
         problems = judged({**PAIR, **topology, **given}).problems
         assert [next(iter(given)) in each for each in problems] == [True] * (name in refused_in), (name, problems)
@@ -240,7 +251,7 @@ def test_harmful_routing_numbers_are_refused_before_provisioning(given: dict[str
 def test_a_role_by_itself_has_any_routing_table() -> None:
     known = {"eni_ip": "10.0.1.100", "eni_mac": "02:00:00:00:00:64", "client_cidrs": ["10.0.2.0/24"], "table": 150}
     given = inside("router", {f"router_{name}": value for name, value in known.items()})
-    assert module().validate_role({**given, "router_replication": False}, "router", (), is_inside=True).problems == []
+    assert read({**given, "router_replication": False}, "router").problems == []
 
 
 def test_a_role_is_validated_with_the_facts_of_its_host() -> None:
@@ -248,7 +259,7 @@ def test_a_role_is_validated_with_the_facts_of_its_host() -> None:
     known.update(replication=True, sync_address="10.0.1.11", sync_peer="10.0.1.12")
     given = inside("router", {f"router_{name}": value for name, value in known.items()})
     given.update(ansible_facts={"ens5": {"device": "ens5"}}, router_host=["10.0.0.1"])
-    problems = module().validate_role(given, "router", (), is_inside=True).problems
+    problems = read(given, "router").problems
     assert problems == ["router_sync_address: no interface of this node has the address 10.0.1.11."]
 
 
@@ -256,15 +267,33 @@ def test_an_invalid_routing_table_is_reported_once() -> None:
     assert len(judged({**PAIR, "router_table": "main"}).problems) == 1
 
 
+def of_existing(**changes: Any) -> list[str]:
+    inventory = loaded(ROLES_DIR.parent / "playbooks/inventory/existing.yml")["evernat_hosts"]["vars"]
+    magic = {"inventory_hostname": "nat-a", "groups": {"evernat_hosts": ["nat-a", "nat-b"]}}
+    return texts(existing.read(context(), {**inventory, **magic, **changes}).problems)
+
+
 def test_the_settings_of_a_host_are_compared_before_it_is_changed() -> None:
-    """By configure, and by site, where a host may have variables of its own."""
-    given = {**inside("router", {}), **inside("cluster", {"router_table": 150}), "router_table": 150}
-    assert "cluster_route_table is 100" in " ".join(module().host_problems(given))
+    (problem,) = of_existing(router_table=150)
+    assert "cluster_route_table is 100" in problem
 
 
 def test_a_mistake_in_the_settings_of_a_host_is_named_unless_it_comes_of_a_missing_fact() -> None:
-    given = {"inventory_hostname": "nat-a", "router_eni_ip": trust_as_template("{{ a_fact }}"), "cluster_name": "$"}
-    assert [each.split()[0] for each in module().host_problems({**given, "router_client_cidrs": []})] == [
-        "router_eni_mac",
-        "cluster_name",
-    ]
+    assert of_existing(router_client_cidrs=trust_as_template("{{ a_fact }}")) == []
+    assert of_existing(router_client_cidrs=[]) == ["router_client_cidrs is empty: no client could use the NAT."]
+
+
+@pytest.mark.parametrize("blank", ["", "  ", trust_as_template("{{ '' }}")])
+def test_an_empty_answer_means_the_default(blank: str) -> None:
+    """A survey passes an empty text for each question that was not answered."""
+    names = [name for name in specs.options("provision") if name not in {*PAIR, "provision_ssh_user"}]
+    usual = judged(PAIR).settings
+    found = judged({**dict.fromkeys(names, blank), **PAIR})
+    assert found.problems == []
+    assert {key: value for key, value in found.settings.items() if value != usual[key]} in ({}, {"user_data": blank})
+
+
+def test_an_empty_text_stays_where_it_is_a_value() -> None:
+    topic = "arn:aws:sns:eu-west-1:123456789012:events"
+    assert judged({**PAIR, "monitoring_topic_arn": topic, "provision_topic_arn": ""}).settings["topic_arn"] == ""
+    assert read(inside("cluster", {"cluster_data_path": ""}), "cluster").settings["data_path"] == ""

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test the defaults that derive from another role's setting, and the reading of settings without checks."""
+"""Test the defaults that derive from another role's setting."""
 
 from __future__ import annotations
 
@@ -54,23 +54,15 @@ def test_the_trial_follows_blank_settings_of_the_cluster() -> None:
 
 @pytest.mark.parametrize(("given", "value"), [(None, 240), ("", 240), ("0x10", 16), ("90 # longer", 90)])
 def test_a_switchover_gets_converted_settings(given: Any, value: int) -> None:
-    assert result("cluster", {"cluster_timeout": given}, is_lenient=True)["timeout"] == value
+    assert result("cluster", {"cluster_timeout": given}, command="switchover")["timeout"] == value
 
 
-def test_no_invalid_setting_stops_a_switchover() -> None:
-    given = {"cluster_token": 1, "cluster_stickiness": "high", "cluster_tokn": 1, "cluster_switchover_from": 1.5}
-    assert result("cluster", given)["failed"]
-    found = result("cluster", given, is_lenient=True)
-    assert "failed" not in found
-    assert found["switchover_from"] == 1.5  # the default would select another node
-
-
-@pytest.mark.parametrize("is_lenient", [True, False])
+@pytest.mark.parametrize("command", ["deploy", "switchover"])
 @pytest.mark.parametrize(
     ("role", "name", "secret"),
     [("cluster", "cluster_authkey", "SECRET42" * 32), ("monitoring", "monitoring_webhook", "https://a.example/SECRET")],
 )
-def test_no_result_has_a_secret(role: str, name: str, secret: str, is_lenient: bool) -> None:
-    found = result(role, {name: secret}, is_lenient=is_lenient)
+def test_no_result_has_a_secret(role: str, name: str, secret: str, command: str) -> None:
+    found = result(role, {name: secret}, command=command)
     assert "failed" not in found
     assert "SECRET" not in str(found)

@@ -12,6 +12,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils import _router_nat64 a
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress import plan as egress
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress.settings import MAX_CLIENTS
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import plan
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules.nat64 import problems
 
 from tests.support.plugins.router_variables import SHARED, in_ring
 
@@ -32,7 +33,7 @@ GROUPS = {
     ],
 )
 def test_invalid_settings(settings: dict[str, Any], message: str) -> None:
-    assert [message in each for each in nat64.problems(settings)] == [True]
+    assert [message in each.text for each in problems(settings)] == [True]
 
 
 def test_the_settings_have_no_effect_while_nat64_is_off() -> None:

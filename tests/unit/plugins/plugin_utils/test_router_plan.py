@@ -7,7 +7,8 @@ from __future__ import annotations
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import host_vars, role_input
 from ansible_collections.evernat.aws.plugins.plugin_utils._router_plan import plan
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import check_without_host
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.problem import texts
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules import router
 
 from tests.support.plugins.router_variables import SHARED, in_ring
 from tests.support.plugins.sample_pair import in_a_ring, look
@@ -94,10 +95,10 @@ def test_validation_refuses_exactly_the_numbers_that_collide_in_the_plan() -> No
         settings = {**in_ring("nat-a"), **change}
         rules = plan(settings)["routing_rules"]
         collides = any(priority >= 32766 or 253 <= table <= 255 for priority, _selector, table in rules)
-        assert len(check_without_host("router", settings)) == collides, change
+        assert len(texts(router.problems(settings))) == collides, change
 
 
 def test_validation_refuses_the_mark_of_an_egress_ip() -> None:
     settings = in_ring("nat-a")
-    (problem,) = check_without_host("router", {**settings, "mark": settings["services"][1]["mark"]})
+    (problem,) = texts(router.problems({**settings, "mark": settings["services"][1]["mark"]}))
     assert "already marks the clients of an egress IP" in problem
