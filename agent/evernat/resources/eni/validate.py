@@ -86,13 +86,21 @@ def _attachment_id(interface: Interface) -> str:
 
 
 def _check_interface(interface: Interface, settings: Settings) -> None:
+    """Raise Failure with OCF_ERR_CONFIGURED, which distinguishes a wrong setting from a denied or failed call."""
+    if problem := _interface_problem(interface, settings):
+        raise Failure(problem, ocf.OCF_ERR_CONFIGURED)
+
+
+def _interface_problem(interface: Interface, settings: Settings) -> str:
+    interface_id = interface.interface_id
     for name, configured, actual in (
         ("mac_address", settings.mac_address, interface.mac_address),
         ("private_ip", settings.private_ip, interface.private_ip),
     ):
         if actual and actual != configured:
-            raise Failure(f"parameter {name} is {configured}, but {interface.interface_id} has {actual}")
+            return f"parameter {name} is {configured}, but {interface_id} has {actual}"
     if interface.source_dest_check:
-        raise Failure(f"the source/destination check of {interface.interface_id} is on: EC2 drops forwarded packets")
+        return f"the source/destination check of {interface_id} is on: EC2 drops forwarded packets. Turn it off."
     if interface.held is not None and interface.held.delete_on_termination:
-        raise Failure(f"{interface.interface_id} would be deleted with the instance that holds it")
+        return f"{interface_id} would be deleted with the instance that holds it"
+    return ""

@@ -33,18 +33,32 @@ def check(cluster: Cluster) -> tuple[list[str], list[str]]:
     instances, tables, groups = (cluster.found[kind] for kind in ("instances", "tables", "groups"))
     interfaces = [dict(each) for each in cluster.interfaces]
     described = pair_info.describe_with_troubles(interfaces, instances, tables, groups, expected)
-    reachability = reachability_problems(
-        cluster.network,
-        list(dict.fromkeys(each["SubnetId"] for each in cluster.interfaces)),
-        cluster.routed_table_ids,
-        cluster.required_cidrs,
-        cluster.interface_ids,
-    )
+    reachability = _reachability(cluster)
     refused = [problem.removesuffix(".") for problem in [*foreign_instance_problems(cluster), *reachability["refused"]]]
     warned = [*reachability["warned"], *extra_routes.blackhole_warnings(cluster.vpc["tables"], cluster.route_table_ids)]
     troubles = [*cluster.missing_resource_problems(), *(each["text"] for each in described["troubles"]), *refused]
     troubles += [*_unserved_subnets(cluster), *cluster.bypass.problems()]
     return troubles or _unverifiable(cluster), [*warned, *cluster.route_warnings(), *cluster.bypass.warnings()]
+
+
+def _reachability(cluster: Cluster) -> dict[str, list[str]]:
+    """Return the errors ("refused") and warnings ("warned") about the clients' path to the internet.
+
+    A subnet whose table is not listed has NAT too, if the table leads to the cluster and the cluster admits it. No
+    variable asks for that, so its problems are only warnings.
+    """
+    subnet_ids = list(dict.fromkeys(each["SubnetId"] for each in cluster.interfaces))
+    tables, required = cluster.routed_table_ids, cluster.required_cidrs
+    admitted = _clients_to_verify(cluster)
+    unlisted = [
+        each
+        for each in cluster.cidrs_using(tables)
+        if cidrs.covers(admitted, each) and not cidrs.covers(required, each)
+    ]
+    of_required = reachability_problems(cluster.network, subnet_ids, tables, required, cluster.interface_ids)
+    of_all = reachability_problems(cluster.network, subnet_ids, tables, [*required, *unlisted], cluster.interface_ids)
+    of_unlisted = [each for each in of_all["refused"] if each not in of_required["refused"]]
+    return {"refused": of_required["refused"], "warned": [*of_all["warned"], *of_unlisted]}
 
 
 def _clients_to_verify(cluster: Cluster) -> list[str]:

@@ -267,6 +267,9 @@ def problems(account: Account) -> Iterator[str]:
             f"{' and '.join(cluster.leaving)} can't be removed (state: absent) while {' and '.join(idle)} doesn't run,"
             " because it may serve that host's clients. Run this first with all hosts present."
         )
+    if not account.instance_type:
+        yield f"There is no instance type {wanted} (provision_instance_type) in {account.region}."
+        return
     if _type_mismatch(account) and not _is_type_changed_by_groups(account):
         end = (
             "delete one host with its Auto Scaling group"
@@ -277,9 +280,6 @@ def problems(account: Account) -> Iterator[str]:
             f"{_type_mismatch(account)}, and a change of type stops a host: set the variable back, or {end} after the"
             " other and run this again each time."
         )
-    if not account.instance_type:
-        yield f"There is no instance type {wanted} (provision_instance_type) in {account.region}."
-        return
     yield from _memory_problems(account, in_use=False)
     yield from account.zones.instance_type_problems(wanted, account.missing)
     network = account.instance_type["NetworkInfo"]

@@ -300,3 +300,18 @@ def test_a_blocked_nat64_probe_fails_the_verification() -> None:
 def test_a_finding_does_not_repeat_the_node_name_that_the_action_adds() -> None:
     problem = trouble("drift", "nat-a", text="nat-a: a route is missing")
     assert judged(status=status(problem)).findings == ["a route is missing. Fix: mend drift."]
+
+
+@pytest.mark.parametrize(
+    ("code", "finding"), [(6, "a reason"), (1, "is not permitted or not able to attach and detach the ENI: a reason")]
+)
+def test_a_wrong_setting_is_not_called_a_missing_permission(code: int, finding: str) -> None:
+    assert judged(eni=answer(rc=code, stderr="ocf-exit-reason:a reason")).findings == [finding]
+
+
+@pytest.mark.parametrize("seen", [answer("198.51.100.7"), answer(rc=1, stderr="no answer")])
+def test_a_missing_egress_ip_is_named(seen: dict[str, Any]) -> None:
+    questions = {**QUESTIONS, "egress": {**QUESTIONS["egress"], "address": ""}}
+    (finding,) = evaluate(questions, {**SOUND, "egress": seen}, ["nat-b"]).findings
+    assert finding.startswith("cluster_egress_ip is not set")
+    assert finding.endswith(f"{URL} answered: {seen['stdout'] or seen['stderr']}")

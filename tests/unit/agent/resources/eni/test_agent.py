@@ -1167,6 +1167,14 @@ def test_validate_all_refuses_an_interface_that_would_go_with_its_instance(bench
         validate.validate(made.call("validate-all"), made.tools)
 
 
+def test_validate_all_reports_the_source_destination_check_as_a_wrong_setting(bench: Callable[..., Bench]) -> None:
+    made = bench(PEER)
+    made.ec2.check = True
+    with pytest.raises(ocf.Failure, match="the source/destination check") as failure:
+        validate.validate(made.call("validate-all"), made.tools)
+    assert failure.value.code == ocf.OCF_ERR_CONFIGURED
+
+
 def test_the_watcher_dry_runs_the_attach_to_this_node(bench: Callable[..., Bench]) -> None:
     made: Any = bench(PEER)
     assert (eni.dry_run_takeover(made.settings, made.ec2, ME, 5.0), made.ec2.calls) == ([], ["may_attach"])

@@ -37,6 +37,15 @@ def test_each_obstacle_is_one_sentence(place: dict[str, Any], wanted: dict[str, 
     assert said in problem
 
 
+@pytest.mark.parametrize(
+    ("types", "said"), [([], "There is no instance type t3.medum"), ([TYPE], "a change of type stops a host")]
+)
+def test_only_a_type_that_exists_is_a_change_of_type(types: list[Any], said: str) -> None:
+    running = [{**each, "InstanceType": "t3.small"} for each in FOUND["instances"]]
+    (problem,) = instances.problems(account(place={"instances": running, "types": types}, instance_type="t3.medum"))
+    assert said in problem
+
+
 def test_a_type_at_its_limits_will_do() -> None:
     place = with_network(MaximumNetworkInterfaces=2, Ipv4AddressesPerInterface=2)
     assert list(instances.problems(account(place=place, eni_ip_count=2))) == []
