@@ -81,6 +81,13 @@
              | reject('equalto', '00:00:00:00:00:00') | unique | list }}
       tags: [always, check]
 
+    - name: Check the ENI settings
+      ansible.builtin.import_role:
+        name: evernat.aws.cluster
+        tasks_from: check_eni
+        rolespec_validate: false
+      tags: [always, check]
+
     - name: Check the rules in FORWARD
       ansible.builtin.import_role:
         name: evernat.aws.router

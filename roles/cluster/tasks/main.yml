@@ -14,6 +14,9 @@
         needs_all_nodes: true
       register: __cluster_wanted
 
+    - name: Check the ENI settings
+      ansible.builtin.import_tasks: "{{ role_path }}/tasks/check_eni.yml"
+
     - name: Suspend the maintenance window
       ansible.builtin.import_tasks: "{{ role_path }}/tasks/hold_patching.yml"
 

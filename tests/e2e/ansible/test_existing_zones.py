@@ -4,7 +4,9 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
+from ipaddress import IPv4Network
 
 import pytest
 
@@ -34,6 +36,7 @@ def services() -> Iterator[Services]:
         inventory = lab.state / "existing-zones.yml"
         inventory.write_text(existing_zones.inventory(lab, existing_zones.make(lab)))
         lab.ec2.create_route(**route_to_gateway(lab))  # the first run must take it
+        lab.operator.playbook("evernat.aws.configure", "-i", str(inventory), "--check", "--diff")
         lab.operator.playbook("evernat.aws.configure", "-i", str(inventory))
         yield Services(pair)
 
@@ -46,6 +49,25 @@ def test_each_zone_is_served_by_its_own_host(services: Services) -> None:
 def test_a_second_run_changes_nothing(services: Services) -> None:
     inventory = services.lab.state / "existing-zones.yml"
     assert services.lab.operator.playbook("evernat.aws.configure", "-i", str(inventory)).changed == 0
+
+
+@pytest.mark.parametrize(
+    ("key", "value", "message"),
+    [
+        ("interface_id", "eni-0123456789abcdef9", "nat-b's interface_id is eni-0123456789abcdef9, but EC2 has no"),
+        ("private_ips", None, "nat-b's private address is "),
+    ],
+)
+def test_a_mistyped_value_of_a_nodes_eni_is_refused(services: Services, key: str, value: str, message: str) -> None:
+    lab = services.lab
+    inventory = json.loads((lab.state / "existing-zones.yml").read_text())
+    node = inventory["evernat_hosts"]["vars"]["cluster_nodes"][1]
+    node[key] = value or [node["private_ips"][0], str(IPv4Network(node["subnet_cidr"])[-2])]
+    mistyped = lab.state / "mistyped.yml"
+    mistyped.write_text(json.dumps(inventory))
+    run = lab.operator.playbook("evernat.aws.configure", "-i", str(mistyped), "--limit", "nat-a", check=False)
+    assert (run.rc, run.changed) == (2, 0)
+    assert message in run.output
 
 
 def test_all_connections_live_on_when_a_host_loses_its_power(services: Services) -> None:
