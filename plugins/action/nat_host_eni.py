@@ -10,7 +10,6 @@ have no AWS credentials.
 from __future__ import annotations
 
 import base64
-from collections.abc import Mapping
 from typing import Any
 
 from ansible.plugins.action import ActionBase
@@ -28,12 +27,8 @@ class ActionModule(ActionBase):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = {**super().run(tmp, task_vars), "changed": False}
         options = self.validate_argument_spec(ARGUMENT_SPEC)[1]
-        variables = task_vars or {}
         cluster = options["cluster"]
-        applied = _eni_changes.parse(self._read_cib(variables))
-        # A new node has no record, but it would change the configuration of peers that are not in this run.
-        if not applied.enis and not _eni_changes.has_absent_nodes(cluster, variables["ansible_play_hosts"]):
-            return result
+        applied = _eni_changes.parse(self._read_cib(task_vars))
         changes = _eni_changes.changes(applied, options["router"], cluster)
         if not changes:
             return result
@@ -42,17 +37,14 @@ class ActionModule(ActionBase):
             MODULE_NAME, {"request": request, "library": agent_files({})}, task_vars=task_vars
         )
         if "interfaces" in answer:
-            result["interfaces"] = answer["interfaces"]
             problems = _eni_changes.contradictions(changes, answer["interfaces"], request["region"])
-        elif applied.enis:
-            problems = [_eni_changes.unanswered(changes, answer.get("error") or answer.get("msg", ""))]
         else:
-            problems = []  # the settings may be unchanged, and then the run must not depend on EC2
+            problems = [_eni_changes.unanswered(changes, answer.get("error") or answer.get("msg", ""))]
         if problems:
             return {**result, "failed": True, "msg": _eni_changes.refusal(problems, applied)}
         return result
 
-    def _read_cib(self, variables: Mapping[str, Any]) -> bytes:
+    def _read_cib(self, task_vars: dict[str, Any] | None) -> bytes:
         """Return the node's copy of Pacemaker's configuration, or nothing if it has none."""
-        read = self._execute_module("ansible.builtin.slurp", {"src": CIB_PATH}, task_vars=variables)
+        read = self._execute_module("ansible.builtin.slurp", {"src": CIB_PATH}, task_vars=task_vars)
         return base64.b64decode(read.get("content", ""))

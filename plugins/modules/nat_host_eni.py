@@ -41,8 +41,8 @@ EXAMPLES = r"""
 
 RETURN = r"""
 interfaces:
-  description: The ID, MAC address and private addresses of each ENI that EC2 has returned.
-  returned: if EC2 was queried and has answered
+  description: For the action plugin, the ID, MAC address and private addresses of each ENI that EC2 has returned.
+  returned: if EC2 has answered
   type: list
   elements: dict
 """

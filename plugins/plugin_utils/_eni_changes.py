@@ -76,12 +76,10 @@ def parse(cib: bytes) -> Applied:
     return Applied(enis, common.get("region", ""), common.get("endpoint", ""))
 
 
-def has_absent_nodes(cluster: Settings, play_hosts: Collection[str]) -> bool:
-    return any(node.get("name") not in play_hosts for node in _mappings(cluster.get("nodes")))
-
-
 def changes(applied: Applied, router: Settings, cluster: Settings) -> list[Wanted]:
     """Return the ENIs that the CIB lacks. The router's are omitted where they repeat those of the cluster."""
+    if not applied.enis:  # a first run, which has no NAT to take down
+        return []
     known = [*applied.enis]
     found = []
     for wanted in (*_of_cluster(cluster), *_of_router(router)):
@@ -174,5 +172,6 @@ def unanswered(found: Sequence[Wanted], error: str) -> str:
 
 
 def refusal(problems: Sequence[str], applied: Applied) -> str:
-    current = f" The cluster uses {'; '.join(map(str, applied.enis))}." if applied.enis else ""
-    return "\n".join([*problems, f"No ENI setting was changed.{current} Fix the cause, and run the playbook again."])
+    current = "; ".join(map(str, applied.enis))
+    closing = f"No ENI setting was changed. The cluster uses {current}. Fix the cause, and run the playbook again."
+    return "\n".join([*problems, closing])

@@ -14,7 +14,6 @@
       eni_mac: "{{ cluster_eni_mac | default('') }}"
       eni_ip: "{{ cluster_eni_ip | default('') }}"
       services: "{{ cluster_services | default([]) }}"
-      nodes: "{{ cluster_nodes | default([]) }}"
       region: "{{ cluster_region | default('') }}"
       endpoint: "{{ cluster_endpoint | default('') }}"
   # The provision role and the Terraform module take these values from EC2. Terraform's nodes also run this role unattended.

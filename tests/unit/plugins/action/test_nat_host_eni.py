@@ -19,9 +19,8 @@ IN_EC2 = [
     {"id": ID, "mac": MAC, "addresses": [ADDRESS, "10.0.1.101"]},
     {"id": OTHER_ID, "mac": OTHER_MAC, "addresses": [OTHER_ADDRESS, "10.0.1.201"]},
 ]
-NODES = [{"name": "nat-a"}, {"name": "nat-b"}]
 ROUTER = {"eni_mac": MAC, "eni_ip": ADDRESS, "services": []}
-CLUSTER = {"eni_id": ID, "eni_mac": MAC, "eni_ip": ADDRESS, "nodes": NODES, "region": "eu-west-1", "endpoint": ""}
+CLUSTER = {"eni_id": ID, "eni_mac": MAC, "eni_ip": ADDRESS, "region": "eu-west-1", "endpoint": ""}
 REPLACED = {"eni_id": OTHER_ID, "eni_mac": OTHER_MAC, "eni_ip": OTHER_ADDRESS}
 OWN_ENI = {"interface_id": ID, "mac_address": MAC, "private_ip": ADDRESS}
 PEER_ENI = {"interface_id": OTHER_ID, "mac_address": OTHER_MAC, "private_ip": OTHER_ADDRESS}
@@ -60,8 +59,8 @@ class Node:
         values = [value for each in arguments["request"]["filters"].values() for value in each]
         return {"interfaces": [each for each in IN_EC2 if each["id"] in values or each["mac"] in values]}
 
-    def problems(self, hosts: tuple[str, ...] = ("nat-a", "nat-b"), **roles: Any) -> list[str]:
-        result = action(ActionModule, self._answer, **roles).run(task_vars={"ansible_play_hosts": hosts})
+    def problems(self, **roles: Any) -> list[str]:
+        result = action(ActionModule, self._answer, **roles).run()
         assert not result["changed"]
         assert result.get("failed", False) == ("msg" in result)
         return result.get("msg", "").splitlines()[:-1]
@@ -75,7 +74,7 @@ class Node:
         (FLOATING.replace(MAC, MAC.upper()), {"router": ROUTER}),
         (PER_NODE, {"router": {**ROUTER, "services": [{"address": ADDRESS}]}, "cluster": with_peer()}),
         # The role cluster has yet to validate these.
-        (FLOATING, {"router": ROUTER, "cluster": {"eni_id": None, "eni_mac": 6, "services": "x", "nodes": [1]}}),
+        (FLOATING, {"router": ROUTER, "cluster": {"eni_id": None, "eni_mac": 6, "services": "x"}}),
         # A first run.
         *((each, {"router": ROUTER, "cluster": CLUSTER}) for each in (None, "<cib", "<cib><configuration/></cib>")),
     ],
@@ -122,7 +121,7 @@ def test_a_wrong_value_of_the_router_is_refused(changed: dict[str, Any], problem
     ],
 )
 def test_a_wrong_value_of_any_nodes_own_eni_is_refused(changed: dict[str, str], problem: str) -> None:
-    (found,) = Node(PER_NODE).problems(("nat-a",), cluster=with_peer(**changed))
+    (found,) = Node(PER_NODE).problems(cluster=with_peer(**changed))
     assert found.startswith(problem)
 
 
@@ -145,10 +144,3 @@ def test_a_change_stops_if_ec2_does_not_answer() -> None:
     (problem,) = Node(FLOATING, "Timeout: no answer").problems(cluster={**CLUSTER, **REPLACED})
     assert f"would change to {OTHER_ID} with {OTHER_MAC} and {OTHER_ADDRESS}" in problem
     assert "could not compare them with EC2: Timeout: no answer." in problem
-
-
-def test_a_new_node_that_joins_absent_peers_is_stopped_only_by_an_answer() -> None:
-    mistyped = {**CLUSTER, "eni_mac": WRONG_MAC}
-    assert len(Node(None).problems(("nat-a",), cluster=mistyped)) == 1
-    assert Node(None).problems(("nat-a",), cluster=CLUSTER) == []
-    assert Node(None, "Timeout").problems(("nat-a",), cluster=CLUSTER) == []
