@@ -3,8 +3,8 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 """Find the ENI settings that a run would change, and compare them with EC2. No I/O. PRIVATE to the collection.
 
-`router` and `cluster` are the variables of those roles, without their prefix. Either may be empty. While the role
-router runs, those of the cluster are not validated yet. A malformed one is then left to that role's validation.
+`router` and `cluster` are the variables of those roles, without their prefix. Either may be empty. Those of the
+cluster may not be validated yet. A malformed one is left to that role's validation.
 """
 
 from __future__ import annotations
