@@ -35,7 +35,7 @@ options:
       - What the variables are read for. V(deploy) fails on any problem.
       - The others fail only if they cannot read a variable that they use, and warn of the remaining problems.
     type: str
-    choices: [deploy, replacement, switchover, teardown, trial, upgrade]
+    choices: [deploy, eni_check, replacement, switchover, teardown, trial, upgrade]
     default: deploy
     version_added: 0.9.0
   needs_all_nodes:

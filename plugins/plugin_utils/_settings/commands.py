@@ -81,9 +81,13 @@ TRIAL = Command(
 REPLACEMENT = Command({*_ALL_PROVISION, "cluster_fencing"})
 ALARMS = Command({*_ALL_PROVISION, "monitoring_alarm_topic_arn"})
 
+# This precedes a deployment's own validation, and skips each value that it cannot read.
+ENI_CHECK = Command(())
+
 # The values of the option `command` of the module role_settings.
 BY_NAME = {
     "deploy": DEPLOY,
+    "eni_check": ENI_CHECK,
     "replacement": REPLACEMENT,
     "switchover": SWITCHOVER,
     "teardown": TEARDOWN,

@@ -8,7 +8,7 @@
 - name: Read the ENI settings
   evernat.aws.role_settings:
     role: cluster
-    is_lenient: true
+    command: eni_check
   register: __cluster_eni_settings
 
 - name: Compare changed ENI settings with EC2

@@ -18,6 +18,12 @@
         needs_all_nodes: true  # as the role cluster does, whose refusal would come after this role's changes
       register: __router_wanted
 
+    - name: Check the ENI settings
+      ansible.builtin.import_role:
+        name: evernat.aws.cluster
+        tasks_from: check_eni
+        rolespec_validate: false
+
     - name: Check the rules in FORWARD
       ansible.builtin.import_tasks: "{{ role_path }}/tasks/check_forward.yml"
 
