@@ -60,7 +60,7 @@ locals {
         path      = "${list.path}[${index}]"
         is_client = list.key == "clients"
         json      = jsonencode(item)
-        is_blank  = !startswith(jsonencode(item), "\"") || try(trimspace(item), "") == ""
+        is_string = startswith(jsonencode(item), "\"")
         whole = try(trimspace(replace(
           replace(replace(replace(replace(lower(item), "/(^|[\\s\\pZ])#.*/", ""), "/[\u3002\uff0e\uff61]/", "."), "\uff1a", ":"), "\uff0a", "*"),
           "/[\\s\\pZ]+/", " ",
@@ -71,8 +71,8 @@ locals {
   ])
 
   egress_texts = [
-    for entry in local.egress_entries : merge(entry, { text = entry.is_blank ? "" : entry.is_client ? entry.plain : trimsuffix(entry.whole, " verify=none") })
-    if entry.is_blank || entry.is_client || entry.whole != "" # otherwise it is a comment
+    for entry in local.egress_entries : merge(entry, { text = !entry.is_string ? "" : entry.is_client ? entry.plain : trimsuffix(entry.whole, " verify=none") })
+    if !entry.is_string || entry.is_client || entry.whole != "" # otherwise it is a comment or a blank line
   ]
 
   egress_url_pattern = "^(?:(?P<scheme>[a-z][a-z0-9+.-]*)://)?(?P<authority>(?P<host>[^/?#:]*)(?::(?P<port>[^/?#]*))?)"
@@ -108,7 +108,8 @@ locals {
   # For each entry, the end of a sentence for each rule that it breaks. Only the first is reported.
   egress_errors = [
     for entry in local.egress_fields : compact(flatten([
-      entry.text == "" ? "is not a name or network. Use a string such as \"api.example.com\" or \"192.0.2.0/24 tcp/22\"" : "",
+      entry.text == "" && !entry.is_client ? "is not a name or network. Use a string such as \"api.example.com\" or \"192.0.2.0/24 tcp/22\"" : "",
+      entry.text == "" && entry.is_client ? "is not an IPv4 address or CIDR. Use a form such as 192.0.2.0/24" : "",
       !entry.is_url ? [] : [
         can(regex(" ", entry.text)) || can(regex(",", entry.authority)) ? "contains a space or comma. Use one entry per name and port: a.com:8443, or a.com tcp/22" : "",
         can(regex("@", entry.authority)) ? "contains credentials. Use only the host name" : "",
@@ -159,8 +160,8 @@ locals {
   egress_nameless_ports = [21, 22, 23, 25, 110, 143, 389, 587, 873, 1433, 1521, 2525, 2587, 3306, 3389, 5222, 5432, 5439, 5672, 9418]
   egress_udp_ports      = [53, 123, 500, 4500, 51820]
 
-  # The filter cannot see a path, query or fragment. In enforce mode, that is an error.
-  egress_has_path     = [for entry in local.egress_fields : entry.is_url && can(regex("^([a-z]+://)?[^/?#]*[^/?#:](/[^ ]|[?#])", entry.text))]
+  # The filter cannot see a path, query or fragment. In enforce mode, that is an error. / and /* mean every path.
+  egress_has_path     = [for entry in local.egress_fields : entry.is_url && can(regex("^([a-z]+://)?[^/?#]*[^/?#:](/[^ *]|/\\*[^ ]|[?#])", entry.text))]
   egress_ignored_path = "is read only up to its host and port, so it allows every path there. Remove the rest, and use one entry per port or network"
   egress_widenings = [
     for index, subject in local.egress_subjects : "${subject} ${local.egress_ignored_path}."
@@ -193,7 +194,7 @@ locals {
 # The size limits, each for all lists together.
 locals {
   egress_counts        = { for key in ["allow", "clients"] : key => sum(concat([0], [for list in local.egress_items : length(list.items) if list.key == key])) }
-  egress_entry_count   = local.egress_counts.allow - length(local.egress_entries) + length(local.egress_texts) # without comments
+  egress_entry_count   = local.egress_counts.allow - length(local.egress_entries) + length(local.egress_texts) # without comments and blank lines
   egress_network_count = length([for entry in local.egress_fields : entry.path if entry.network != "" && !entry.is_client])
   egress_size_problems = [
     for size in [

@@ -21,6 +21,9 @@ NAMES = {
     "*.mongodb.net:27015-27017": ["*.mongodb.net:27015-27017"],
     "\uff0a.a.example\uff1a8443": ["*.a.example:8443"],
     "https://a.example/ verify=none": ["a.example verify=none"],
+    "https://a.example:8443/*": ["a.example:8443"],
+    "": [],
+    " \t\u00a0\r": [],
     "# Registries: a.example": [],
     "# first line\na.example": ["a.example"],
 }
@@ -34,7 +37,7 @@ NETWORKS = {
     "192.0.2.1 protocol/47": ("192.0.2.1/32", 47, ""),
 }
 INVALID = {
-    "is not a name or network": ["", None, 443, True, ["a.example"]],
+    "is not a name or network": [None, 443, True, ["a.example"]],
     "misplaced wildcard": ["*", "a*.example", "a.*.example", "*.*.example", "a**.b.example", "\u00fc*.a.example"],
     "cannot resolve": ["*.a.example tcp/22", ".a.example udp/53"],
     "no TCP or UDP port": ["a.example icmp", "a.example tcp", "a.example protocol/47"],
@@ -59,10 +62,14 @@ DOUBTFUL = {
 }
 WITH_PATH = [
     "a.com:80/443", "pool.ntp.org:123/udp", "https://192.0.2.0/24", "github.com/my-org", "a.com#b.com", "udp/123",
-    "https://github.com/my-org/", "intranet/wiki", "a.com?b", "*.a.com/* verify=none",
+    "https://github.com/my-org/", "intranet/wiki", "a.com?b", "*.a.com/b verify=none", "a.com/*/b", "a.com/*.js",
+    "https://a.com/b/*", "a.com/*?b",
 ]  # fmt: skip
-CLEAR = ["https://a.b/", "a.b:993", "a.b tcp/22 # see: a/b", "192.0.2.0/24:22", "192.0.2.1 tcp/53", ".gov", "# a/b"]
-EMPTY = [{"mode": "enforce"}, {"mode": "enforce", "allow": None}, {"mode": "enforce", "allow": ["# none"]}]
+CLEAR = [
+    "https://a.b/", "a.b:993", "a.b tcp/22 # see: a/b", "192.0.2.0/24:22", "192.0.2.1 tcp/53", ".gov", "# a/b", "",
+    "https://a.b/*", "a.b/* # all", "*.a.com/* verify=none", "https://192.0.2.1:8443/*",
+]  # fmt: skip
+EMPTY = [{"mode": "enforce"}, {"mode": "enforce", "allow": None}, {"mode": "enforce", "allow": ["# none", "", " "]}]
 
 
 def enforce(*allow, **more):
@@ -93,6 +100,7 @@ INVALID_STRUCTURES = [
     (enforce(groups={"ci": {"clients": ["2001:db8::1/64"]}}), "Use 2001:db8::/64"),
     (enforce(groups={"ci": {"clients": ["2001:db8::/129"]}}), "not an IPv6 address"),
     (enforce(groups={"ci": {"clients": ["fe80::1%eth0"]}}), "not an IPv6 address"),
+    (enforce(groups={"ci": {"clients": ["10.0.0.1", ""]}}), "ci.clients[1]: ''"),
     (enforce(groups={"ci": {"clients": "10.0.0.1"}}), "Use a list"),
     (enforce(groups={"ci": ["a.example"]}), "Use a map"),
 ]
