@@ -34,7 +34,7 @@
             roles: [router, cluster, monitoring]
           register: __site_wanted
 
-        - name: Check the rules in FORWARD
+        - name: Check the firewall
           ansible.builtin.import_role:
             name: evernat.aws.router
             tasks_from: check_forward

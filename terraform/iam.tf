@@ -6,7 +6,7 @@
 
 locals {
   # Adds the leading and trailing slash. "////" is a regular expression that matches two slashes.
-  iam_path = replace("/${trim(var.iam_path, "/")}/", "////", "/")
+  iam_path = replace("/${trim(try(nonsensitive(var.iam_path), var.iam_path), "/")}/", "////", "/")
 
   # Whether a release without placement groups and the memory check created the cluster. The role records that, because every
   # release has one, and its description is known at plan time even if the module has depends_on. Do not reword the text.
@@ -59,7 +59,7 @@ resource "aws_iam_role" "hosts" {
     ignore_changes = [description, path]
     postcondition {
       condition     = self.path == local.iam_path
-      error_message = "The role has the path ${self.path}. Changing it to ${local.iam_path} would delete the role under the running instances. Keep iam_path, or create a second cluster."
+      error_message = "The role has the path ${try(nonsensitive(self.path), self.path)}. Changing it to ${local.iam_path} would delete the role under the running instances. Keep iam_path, or create a second cluster."
     }
   }
 }

@@ -7,7 +7,7 @@
 locals {
   # The architecture is derived from the type's name, such as t4g or c7gn, because a data source would be unknown at plan
   # time if the module has depends_on.
-  architectures = [for type in var.instance_types : can(regex("^(a1|[a-z]+[0-9]+g[a-z]*)[.]", type)) ? "arm64" : "x86_64"]
+  architectures = [for type in local.instance_types : can(regex("^(a1|[a-z]+[0-9]+g[a-z]*)[.]", type)) ? "arm64" : "x86_64"]
   architecture  = local.architectures[0]
   debian_name   = local.architecture == "arm64" ? "arm64" : "amd64"
   image_id      = terraform_data.image.input
@@ -56,7 +56,7 @@ data "aws_ami" "this" { # No results? The AMI is gone: set another image_id, or 
     }
     postcondition {
       condition     = self.id != local.wanted_image || self.architecture == local.architecture
-      error_message = "The AMI ${self.id} is for ${self.architecture}, and instance_types ${replace(jsonencode(var.instance_types), local.long_text, "$1 ... $2")} are for ${local.architecture}. Choose an image_id and types of one architecture."
+      error_message = "The AMI ${self.id} is for ${self.architecture}, and instance_types ${replace(jsonencode(local.instance_types), local.long_text, "$1 ... $2")} are for ${local.architecture}. Choose an image_id and types of one architecture."
     }
   }
 }

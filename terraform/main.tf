@@ -11,7 +11,11 @@ locals {
   uses_lists = length(var.zones) == 0
 
   # The list form. Route tables and client CIDRs are assigned to the subnets round-robin.
-  listed_tables = var.route_table_ids == null ? [] : var.route_table_ids
+  # A loop over the indexes also removes the `sensitive` flag of a whole list. Null has no length.
+  listed_tables = [
+    for index in range(try(nonsensitive(length(var.route_table_ids)), length(var.route_table_ids), 0)) :
+    try(nonsensitive(var.route_table_ids[index]), var.route_table_ids[index])
+  ]
   listed_zones = { for number, subnet_id in var.subnet_ids : local.letters[number] => {
     subnet_id          = subnet_id
     route_table_ids    = [for index, id in local.listed_tables : id if index % length(var.subnet_ids) == number]

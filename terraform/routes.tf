@@ -12,7 +12,7 @@ locals {
   keyed_routes = merge([
     for key, zone in var.zones : {
       for table, id in zone.route_tables :
-      "${key}/${table}" => { route_table_id = id, service = local.has_one_zone ? one(keys(local.services)) : "${var.name}-${key}" }
+      "${key}/${table}" => { route_table_id = try(nonsensitive(id), id), service = local.has_one_zone ? one(keys(local.services)) : "${var.name}-${key}" }
     } if !var.hand_over
   ]...)
 

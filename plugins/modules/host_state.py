@@ -97,6 +97,11 @@ options:
       check:
         description: A read-only command that exits with 1 if the unit needs a restart for another reason.
         type: str
+      record:
+        description:
+          - An empty file to create if the unit is to be started, and is neither enabled nor running yet.
+          - This comes before the installation of packages, which enables their units.
+        type: path
       if_exists:
         description: Skip the item if this path does not exist when the task begins.
         type: path
@@ -310,6 +315,17 @@ class Host:
         installed = self._module.run_command(query)[1].splitlines()
         return [name for name in packages if f"{name} installed" not in installed]
 
+    def record_unused(self, services: list[dict[str, Any]]) -> None:
+        """Create the record of each unit that is about to be started and that nobody has used so far."""
+        records = {item["name"]: item["record"] for item in services if item["record"] and item["started"]}
+        for name, unit in self._units([*records]).items():
+            if unit.runs or unit.is_enabled or os.path.exists(records[name]):
+                continue
+            self.files.append(records[name])
+            if not self._module.check_mode:
+                make_directories(os.path.dirname(records[name]))
+                open(records[name], "wb").close()
+
     def apply_files(self, items: list[dict[str, Any]]) -> None:
         changes = []
         for item in items:
@@ -406,6 +422,7 @@ SERVICE_OPTIONS = {
     "started": {"type": "bool", "default": True},
     "restart_for": {"type": "list", "elements": "path", "default": []},
     "check": {"type": "str"},
+    "record": {"type": "path"},
 }
 
 
@@ -421,6 +438,7 @@ def main() -> None:
         no_log=True,  # or the file contents would be logged to the journal
     )
     host = Host(module)
+    host.record_unused([item for item in module.params["services"] if applies(item)])
     missing = host.missing(module.params["packages"])
     if not missing:
         files, services = ([item for item in module.params[name] if applies(item)] for name in ("files", "services"))

@@ -11,6 +11,7 @@ version_added: 0.8.0
 short_description: (internal) Check a node's firewall before it changes
 description:
   - Tests whether the user's rules in C(FORWARD) would block the clients, and finds the files of optional features.
+  - Fails if the run would remove an enforcing egress filter without being asked to.
   - The role C(evernat.aws.router) runs it. Check mode skips the test, because it needs temporary rules.
   - PRIVATE to the collection. It may change in any release.
 author:
@@ -35,6 +36,12 @@ options:
     type: list
     elements: str
     required: true
+  policy_files:
+    description:
+      - The files with the egress filter's policy, if C(router_egress) is unset. The task fails if one has enforce mode.
+    type: list
+    elements: str
+    default: []
 """
 
 EXAMPLES = r"""

@@ -17,6 +17,7 @@ from typing import Any
 # Settings that may differ between nodes without affecting clients.
 NODE_SETTINGS = (
     "sync_address", "sync_peer", "firewall", "fast_path", "fast_path_is_default", "table", "rule_priority", "mark",
+    "egress_is_unset", "egress_is_planned",
 )  # fmt: skip
 NODE_SERVICE_KEYS = ("address", "peer", "link")
 NODE_CONNTRACK_KEYS = ("nf_conntrack_max", "nf_conntrack_buckets")

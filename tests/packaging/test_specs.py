@@ -58,7 +58,7 @@ def read_by(role: str, entry: str) -> set[str]:
 
 def wanted(role: str, text: str) -> list[str]:
     """The options that a text reads as they are meant."""
-    return [name.removesuffix("_is_default") for name in re.findall(rf"\b__{role}_wanted\.(\w+)", text)]
+    return [re.sub("_is_(default|planned|unset)$", "", name) for name in re.findall(rf"\b__{role}_wanted\.(\w+)", text)]
 
 
 def expressions(path: Path) -> str:

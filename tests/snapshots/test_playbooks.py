@@ -114,6 +114,13 @@ def test_blocking_forward_rules_change_no_node_and_stop_no_hand_over(
     assert ("Suspend the maintenance window" in tasks) == (code == 0)
 
 
+@pytest.mark.parametrize("playbook", ["site-egress-unset", "configure-egress-unset"])
+def test_a_forgotten_filter_stops_the_run_before_any_node_changes(playbook: str, notes: Notes) -> None:
+    *played, end = notes(playbook)
+    assert "router_egress is unset or empty for nat-a" in end
+    assert played[-1]["task"] == "Check the node's firewall"
+
+
 @pytest.mark.parametrize("playbook", ["switchover"])
 def test_a_switchover_checks_the_images_once(playbook: str, notes: Notes) -> None:
     tasks = [note["task"] for note in notes(playbook)[:-1]]

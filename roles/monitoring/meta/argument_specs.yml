@@ -21,7 +21,7 @@ argument_specs:
           - Debian's exporters to install. V(node) listens on port 9100, and adds the cluster's metrics (C(evernat_...)) to those of the instance.
             V(hacluster) listens on port 9664, and has the metrics of Pacemaker and Corosync.
           - Their ports are open to O(evernat.aws.provision#role:main:provision_monitoring_cidrs).
-          - An exporter that you no longer name stays installed.
+          - An exporter that you no longer name stays installed. It is stopped and disabled, unless it was already enabled or running when you named it.
       monitoring_interval:
         type: int
         default: 15

@@ -122,6 +122,7 @@ argument_specs:
         description:
           - Restricts clients to listed domain names and networks. Set the same value for all instances.
           - C(mode) is V(off), V(monitor) (only log) or V(enforce).
+          - Only an explicit C(mode) ends an enforcing filter. A run in which the variable is unset or empty stops, except with Terraform.
           - C(allow) lists the destinations of all clients, such as V(example.com), V(*.example.com:8443), V(github.com tcp/22) or V(192.0.2.0/24 tcp/22).
           - C(groups) maps a name to C(clients), a list of IPv4 or IPv6 CIDRs, and C(allow), their additional destinations.
           - C(verify) is V(certificate) (default) to accept a name's address by DNS or by the server's certificate, or V(dns) for DNS only.

@@ -24,7 +24,7 @@
         tasks_from: check_eni
         rolespec_validate: false
 
-    - name: Check the rules in FORWARD
+    - name: Check the firewall
       ansible.builtin.import_tasks: "{{ role_path }}/tasks/check_forward.yml"
 
     - name: Begin the change

@@ -30,6 +30,7 @@ CAP_NET_ADMIN = 1 << 12
 FLOATING_ENI = LabSettings(release="bookworm", private=True, delays=QUICK_DELAYS)
 # The routes move later than the Elastic IP, so the clients' packets also take the tunnel.
 MULTI_AZ = LabSettings(zones=2, delays=replace(QUICK_DELAYS, association=1.0, route=2.0))
+OFF = {"mode": "off"}
 TOPOLOGIES = [
     pytest.param(FLOATING_ENI, id="floating-eni"),
     pytest.param(MULTI_AZ, id="multi-az"),
@@ -66,8 +67,15 @@ def test_a_second_run_changes_nothing(cluster: Cluster) -> None:
 
 
 def test_check_mode_leaves_the_filter_on(cluster: Cluster) -> None:
-    changed = cluster.pair.playbook("site", "--check", "-e", json.dumps({"router_egress": {}})).changed_tasks()
+    changed = cluster.pair.playbook("site", "--check", "-e", json.dumps({"router_egress": OFF})).changed_tasks()
     assert any("Remove the egress filter" in task for task in changed)
+    cluster.assert_filtering()
+
+
+def test_a_forgotten_variable_leaves_the_filter_on(cluster: Cluster) -> None:
+    run = cluster.pair.playbook("site", "-e", json.dumps({"router_egress": {}}), check=False)
+    assert "router_egress is unset or empty" in run.output
+    assert run.changed_tasks() == []
     cluster.assert_filtering()
 
 
@@ -178,6 +186,7 @@ def test_a_trial_passes_and_leaves_the_filter_as_it_was(cluster: Cluster) -> Non
 def test_the_life_cycle_under_traffic(cluster: Cluster) -> None:
     """This test leaves the filter off, so it comes last."""
     lab, revoked_name, added_name = cluster.lab, "a.files.example", "b.files.example"
+    cluster.apply(OFF)
     cluster.apply({})
     assert cluster.pair.playbook("site", "--check", "-e", json.dumps({"router_egress": ENFORCED})).changed_tasks()
     assert cluster.fetch(UNLISTED) == [REACHED]
@@ -227,8 +236,8 @@ def test_the_life_cycle_under_traffic(cluster: Cluster) -> None:
 
         with kept.opening(2.0):
             with pytest.raises(Killed):
-                cluster.apply({"mode": "off"}, on_line=kill_during_removal)
-            cluster.apply({"mode": "off"})
+                cluster.apply(OFF, on_line=kill_during_removal)
+            cluster.apply(OFF)
         assert cluster.fetch(UNLISTED) == [REACHED]
         assert set(kept.finish()) == {REACHED}, kept.finish()
         traffic.wait_until_flowing(time.monotonic() + SECONDS, since=replaced, probes=SILENCE)

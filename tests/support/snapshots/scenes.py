@@ -65,6 +65,7 @@ SCENES = {
     "site-check-new": Scene("site", ["--check"], is_new=True),
     "site-without-hosts": Scene("site", ["--limit", "localhost"], inventory=CONTROLLER, is_new=True, exit_code=2),
     "site-cutover": Scene("site", variables={**PAIR, **MIGRATION}, migrates=True),
+    "site-egress-unset": Scene("site", enforces=True, exit_code=2),  # its ENI lacks the filter's tag
     "site-other-host": Scene("site", variables=SECOND_LINKS, cluster=OTHER_HOST),
     "site-leaving-host": Scene("site", variables=FROM_HERE, inventory=ONE_PAIR, ssh_config="", leaving=["nat-b"]),
     "site-leaving-host-returns": Scene(
@@ -80,23 +81,40 @@ SCENES = {
     ),
     "configure-tags-check": Scene("configure", ["--tags", "check"], {}, ZONES),
     "configure-tags-router": Scene("configure", ["--tags", "router"], {}, ZONES),
-    "configure-tags-cluster": Scene("configure", ["--tags", "cluster,verify"], {}, EXISTING, cluster=DEBIANS_OWN),
+    "configure-tags-cluster": Scene(
+        "configure", ["--tags", "cluster,verify"], {}, EXISTING, cluster=DEBIANS_OWN, enforces=True
+    ),
     "configure-one-node": Scene(
-        "configure", ["--limit", "nat-a", "--skip-tags", "verify"], WITHOUT_CLIENTS, ZONES, cluster=NO_CLUSTER
+        "configure",
+        ["--limit", "nat-a", "--skip-tags", "verify"],
+        WITHOUT_CLIENTS,
+        ZONES,
+        cluster=NO_CLUSTER,
+        enforces=True,
     ),
     "configure-shared-change": Scene(
         "configure", ["--limit", "nat-a"], {"cluster_token": 2000}, EXISTING, cluster=SHARED_SETTINGS, exit_code=2
     ),
     "configure-egress": Scene("configure", ONE_ROUTER, {"router_egress": EGRESS}, EXISTING),
     "configure-egress-off": Scene(
-        "configure", ONE_ROUTER, {"router_egress": {**EGRESS, "mode": False}}, ZONES, paths=["/etc/evernat/egress.json"]
+        "configure",
+        ONE_ROUTER,
+        {"router_egress": {**EGRESS, "mode": False}},
+        ZONES,
+        paths=["/etc/evernat/egress.json"],
+        enforces=True,
     ),
+    "configure-egress-unset": Scene("configure", variables={}, inventory=EXISTING, enforces=True, exit_code=2),
     "configure-nat64": Scene("configure", ONE_ROUTER, NAT64, ZONES),
     "configure-nat64-off": Scene("configure", ONE_ROUTER, {}, EXISTING, paths=["/usr/local/sbin/evernat-nat64"]),
-    "switchover": Scene("switchover", ["-e", "switchover_from=nat-a"]),
+    "switchover": Scene("switchover", ["-e", "switchover_from=nat-a"], enforces=True),
     "switchover-check": Scene("switchover", ["--check", "-e", "switchover_service=nat-a"]),
     "upgrade": Scene(
-        "upgrade", [], {**PAIR, "cluster_timeout": "244", "cluster_boot_timeout": "601"}, upgrades=UPGRADES
+        "upgrade",
+        [],
+        {**PAIR, "cluster_timeout": "244", "cluster_boot_timeout": "601"},
+        upgrades=UPGRADES,
+        enforces=True,
     ),
     "upgrade-check": Scene("upgrade", ["--check"]),
     "upgrade-zones": Scene("upgrade", [], {**PAIR, "__verify_is_needed": False}, VERIFIED, upgrades=RESTARTS),
@@ -106,7 +124,7 @@ SCENES = {
     "teardown-check": Scene("teardown", ["--check"], {**PAIR, "provision_region": ""}, NO_PAIR),
     "teardown-pairs": Scene("teardown", variables=NAMELESS, inventory=TWO_PAIRS),
     "verify-pairs": Scene("verify", variables=NAMELESS, inventory=TWO_PAIRS),
-    "verify-existing": Scene("verify", variables={}, inventory=EXISTING),
+    "verify-existing": Scene("verify", variables={}, inventory=EXISTING, enforces=True),
     "switchover-terraform": Scene("switchover", variables={}, inventory=TERRAFORM, applied=APPLIED),
     "upgrade-terraform": Scene("upgrade", [], {}, TERRAFORM_ZONES, applied=APPLIED_IN_ZONES, upgrades=RESTARTS),
     "site-terraform": Scene("site", inventory=TERRAFORM, exit_code=2),
@@ -123,7 +141,7 @@ SCENES = {
         "trial", [], {"trial_hang_seconds": 0, "trial_despite_troubles": True}, TERRAFORM, applied=APPLIED, exit_code=2
     ),
     "roles": Scene(str(Path(__file__).with_name("roles.yml")), variables={}, inventory=EXISTING),
-    "trial": Scene("trial", variables={**TRIAL, **ALL_FAULTS}, inventory=NO_PAIR),
+    "trial": Scene("trial", variables={**TRIAL, **ALL_FAULTS}, inventory=NO_PAIR, enforces=True),
     "trial-zones": Scene(
         "trial", variables=TRIAL_IN_ZONES, inventory=ONE_PAIR, shown=SHOWN, fails="trial_questions", exit_code=2
     ),

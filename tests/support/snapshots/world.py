@@ -154,6 +154,7 @@ class Scene:
     migrates: bool = False  # another NAT instance has the Elastic IP and the route
     is_spot: bool = False
     blocks_clients: bool = False  # the user's rules in FORWARD do
+    enforces: bool = False  # the nodes' egress filter does
     fails: str = ""  # a module
     exit_code: int = 0
     leaving: list[str] = field(default_factory=list)  # the host to drain at the first call, and at the next
@@ -198,6 +199,8 @@ class Scene:
         text = str(arguments.get("command") or arguments.get("_raw_params") or arguments.get("cmd") or "")
         if text.startswith("ls -d"):
             return _said("\n".join(self.paths))
+        if text.startswith("grep") and "egress.json" in text:
+            return {**_said(""), "rc": 0 if self.enforces else 2}
         if self.blocks_clients and "FORWARD" in arguments.get("stdin", ""):
             return {**_said("The upgrade is refused."), "rc": 2}
         if text.endswith(" write") and self.is_new and is_first:

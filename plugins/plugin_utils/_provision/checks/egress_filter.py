@@ -1,18 +1,26 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Find IPv6 traffic that the egress filter treats differently from IPv4. No I/O. PRIVATE to the collection."""
+"""Find traffic that would escape the egress filter: over IPv6, or because router_egress was forgotten.
+
+No I/O. PRIVATE to the collection.
+"""
 
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from ipaddress import ip_network
 from typing import Any
 
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import EGRESS_TAG, tags_of
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core import nat64_vpc
 from ansible_collections.evernat.aws.plugins.module_utils._evernat_core.routes import NAT64_PREFIX, target
-from ansible_collections.evernat.aws.plugins.plugin_utils._egress.settings import ACTIVE_MODES, UNFILTERED
+from ansible_collections.evernat.aws.plugins.plugin_utils._egress.settings import (
+    ACTIVE_MODES,
+    UNFILTERED,
+    unset_problem,
+)
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.cluster import Cluster
 
 GLOBAL_UNICAST = ip_network("2000::/3")
@@ -24,6 +32,16 @@ WIDEST_NETWORK_PREFIX = 16
 def problems(cluster: Cluster, egress: Mapping[str, Any]) -> list[str]:
     """Return an error for each route around an enforcing filter, unless router_egress accepts such routes."""
     return route_warnings(cluster, egress) if egress.get("mode") == "enforce" else []
+
+
+def unset_problems(cluster: Cluster, unset_nodes: Sequence[str]) -> list[str]:
+    """Return an error if the filter enforces its list, and these nodes have no router_egress.
+
+    The tag also covers nodes that are down or must be replaced, whose policy file the role router cannot read.
+    """
+    if not unset_nodes or not any(EGRESS_TAG in tags_of(each) for each in cluster.interfaces):
+        return []
+    return [unset_problem(unset_nodes, f"the tag {EGRESS_TAG} on the ENIs of {cluster.name} shows an enforcing filter")]
 
 
 def warnings(cluster: Cluster, egress: Mapping[str, Any]) -> list[str]:
