@@ -7,7 +7,7 @@
 # Ansible prints every task that it skips. So a step that few runs need is a play of its own, with the hosts '!all' in the other runs.
 - name: Create the AWS resources
   # Runs on the control node: once per cluster in the inventory group evernat_pairs, or as localhost for a single cluster.
-  hosts: "{{ query('evernat.aws.clusters') }}"
+  hosts: "{{ query('evernat.aws.clusters', checks_tags=true) }}"
   strategy: ansible.builtin.linear
   timeout: 0
   gather_facts: false
