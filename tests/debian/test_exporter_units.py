@@ -15,7 +15,8 @@ from lab.hosts import image
 from lab.hosts.image import cache_root
 
 ROLE = ROOT / "roles" / "monitoring"
-PACKAGES = yaml.safe_load((ROLE / "vars" / "main.yml").read_text())["__monitoring_packages"]
+VARIABLES = yaml.safe_load((ROLE / "vars" / "main.yml").read_text())
+PACKAGES = VARIABLES["__monitoring_packages"]
 
 
 def files_of(release: str, package: str) -> str:
@@ -42,16 +43,8 @@ def files_of(release: str, package: str) -> str:
     return known.read_text()
 
 
-def services() -> dict[str, str]:
-    """The name of each exporter's service, by the condition on which it is started."""
-    (task,) = yaml.safe_load((ROLE / "tasks" / "setup.yml").read_text())
-    return {each.get("when", ""): each["name"] for each in task["evernat.aws.host_state"]["services"]}
-
-
 @pytest.mark.parametrize("release", ["bookworm", "trixie"])
 @pytest.mark.parametrize("exporter", ["node", "hacluster"])
 def test_each_exporters_service_is_that_of_its_package(release: str, exporter: str) -> None:
-    condition = {"node": "__monitoring_has_metrics", "hacluster": "'hacluster' in"}[exporter]
-    (wanted,) = (name for when, name in services().items() if condition in when)
     units = re.findall(r"/systemd/system/(\S+\.service)$", files_of(release, PACKAGES[exporter]), re.MULTILINE)
-    assert wanted in units
+    assert VARIABLES["__monitoring_units"][exporter] in units

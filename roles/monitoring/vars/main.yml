@@ -5,6 +5,11 @@
 __monitoring_packages:
   node: prometheus-node-exporter
   hacluster: prometheus-hacluster-exporter
+__monitoring_units:
+  node: prometheus-node-exporter.service
+  hacluster: ha_cluster_exporter.service
+# This path, with a unit's name appended, records that this role has enabled the exporter. Only then may it stop it.
+__monitoring_record: /etc/evernat/enabled-
 # Debian's directory for the node exporter's textfile collector.
 __monitoring_textfiles: /var/lib/prometheus/node-exporter
 __monitoring_spool: /var/lib/evernat/events  # queue of undelivered events
