@@ -5,6 +5,15 @@
 # change if an input is known only during apply. main.tf defines most of the locals: local.uses_lists is true if the
 # caller sets subnet_ids instead of zones.
 
+# These appear in error messages. If a message has a sensitive part, such as an SSM parameter, every plan warns about it.
+locals {
+  instance_types = [
+    for index in range(try(nonsensitive(length(var.instance_types)), length(var.instance_types))) :
+    try(nonsensitive(var.instance_types[index]), var.instance_types[index])
+  ]
+  bad_cidrs_json = try(nonsensitive(jsonencode(local.bad_cidrs)), jsonencode(local.bad_cidrs))
+}
+
 # Validates the inputs. It also stores the cluster's original topology in the state, so that a later change of topology can be refused.
 resource "terraform_data" "inputs" {
   input = local.topology
@@ -54,11 +63,11 @@ resource "terraform_data" "inputs" {
     }
     precondition {
       condition     = length(local.bad_cidrs) == 0
-      error_message = "ssh_cidrs, client_cidrs and shared_client_cidrs have ${replace(jsonencode(local.bad_cidrs), local.long_text, "$1 ... $2")}. Each must be an IPv4 network, such as \"10.0.0.0/16\"."
+      error_message = "ssh_cidrs, client_cidrs and shared_client_cidrs have ${replace(local.bad_cidrs_json, local.long_text, "$1 ... $2")}. Each must be an IPv4 network, such as \"10.0.0.0/16\"."
     }
     precondition {
       condition     = length(distinct(local.architectures)) == 1
-      error_message = "instance_types ${replace(jsonencode(var.instance_types), local.long_text, "$1 ... $2")} mixes Arm and x86. An AMI supports one architecture, so choose types of one."
+      error_message = "instance_types ${replace(jsonencode(local.instance_types), local.long_text, "$1 ... $2")} mixes Arm and x86. An AMI supports one architecture, so choose types of one."
     }
     precondition {
       condition     = length(local.unknown_settings) == 0
@@ -210,7 +219,7 @@ resource "terraform_data" "placement" {
     }
     precondition {
       condition     = length(data.aws_ec2_instance_type_offerings.of_subnet[each.key].instance_types) > 0
-      error_message = "${data.aws_subnet.host[each.key].availability_zone} offers none of the instance_types ${replace(jsonencode(var.instance_types), local.long_text, "$1 ... $2")}. Choose a type that `aws ec2 describe-instance-type-offerings --location-type availability-zone` lists there."
+      error_message = "${data.aws_subnet.host[each.key].availability_zone} offers none of the instance_types ${replace(jsonencode(local.instance_types), local.long_text, "$1 ... $2")}. Choose a type that `aws ec2 describe-instance-type-offerings --location-type availability-zone` lists there."
     }
   }
 }
@@ -223,7 +232,7 @@ resource "terraform_data" "memory" {
     ignore_changes = [input]
     postcondition {
       condition     = alltrue([for type in var.instance_types : contains(self.input, type) if can(regex("[.]nano$|^t1[.]", type))])
-      error_message = "instance_types ${replace(jsonencode(var.instance_types), local.long_text, "$1 ... $2")} includes a type with less than 1 GiB of memory, the minimum for a NAT instance. Choose t4g.micro, t3.micro or a larger type."
+      error_message = "instance_types ${replace(jsonencode(local.instance_types), local.long_text, "$1 ... $2")} includes a type with less than 1 GiB of memory, the minimum for a NAT instance. Choose t4g.micro, t3.micro or a larger type."
     }
   }
 }

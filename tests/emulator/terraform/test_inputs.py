@@ -172,8 +172,9 @@ ACCEPTED = {
         ),
     ),
     "a topic that is created in the same plan": lambda net: one(net, alarm_topic_arns=[UNKNOWN]),
-    "a window and a sensitive topic": lambda net: one(
+    "a window, and a sensitive topic and route table": lambda net: one(
         net,
+        route_table_ids=[Expression(f'sensitive("{net.tables[0]}")')],
         alarm_topic_arns=Expression('sensitive(["arn:aws:sns:eu-west-1:123456789012:pages"])'),
         settings={"cluster_maintenance_window": " sundays 3:00 - 5:00 UTC"},
     ),
@@ -208,8 +209,13 @@ ACCEPTED = {
         "failover": Expression('sensitive("elastic_ip")'),
     },
     "sensitive IDs and user data": lambda net: {
-        "zones": {"a": net.zone(0), "b": net.zone(1, subnet_id=Expression(f'sensitive("{net.public[1]}")'))},
-        "image_id": Expression(f'sensitive("{DEBIAN_13_AMI}")'), "instance_types": ["t3.small"],
+        "zones": {
+            "a": net.zone(0, route_tables={"private": Expression(f'sensitive("{net.tables[0]}")')}),
+            "b": net.zone(1, subnet_id=Expression(f'sensitive("{net.public[1]}")')),
+        },
+        "image_id": Expression(f'sensitive("{DEBIAN_13_AMI}")'), "iam_path": Expression('sensitive("/network/")'),
+        "instance_types": Expression('sensitive(["t3.small"])'),
+        "shared_client_cidrs": Expression('sensitive(["172.16.0.0/12"])'),
         "cloud_init": Expression('sensitive("#!/bin/sh")'), "ssh_cidrs": [Expression('sensitive("192.0.2.1/32")')],
     },
 }  # fmt: skip

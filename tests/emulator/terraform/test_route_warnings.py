@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from lab import ROOT
-from tests.support.terraform.deployment import deployment
+from tests.support.terraform.deployment import Expression, deployment
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("installed")]
 
@@ -27,7 +27,8 @@ def test_tables_in_the_wrong_az_or_with_an_unfiltered_route(tmp_path: Path) -> N
         gateway = root.ec2.create_egress_only_internet_gateway(VpcId=net.vpc_id)["EgressOnlyInternetGateway"]
         target = {"EgressOnlyInternetGatewayId": gateway["EgressOnlyInternetGatewayId"]}
         root.ec2.create_route(RouteTableId=first, DestinationIpv6CidrBlock="::/0", **target)
-        exchanged = {"a": net.zone(0, route_tables={"b": second}), "b": net.zone(1, route_tables={"a": first})}
+        from_ssm = Expression(f'sensitive("{first}")')
+        exchanged = {"a": net.zone(0, route_tables={"b": second}), "b": net.zone(1, route_tables={"a": from_ssm})}
         root.write(nat={"zones": exchanged, "settings": settings})
         misplaced, unfiltered = sorted(root.plan().warnings, key=lambda text: "::/0" in text)
         assert (first in misplaced, second in misplaced, "another AZ" in misplaced) == (True, True, True)
