@@ -4,21 +4,6 @@
 # Install the exporters and systemd units that publish a node's metrics and events. Used by main.yml and the playbook site.
 # Requires __monitoring_wanted, the validated role variables. Disabled features are removed, but exporter packages stay installed.
 # Flags such as __monitoring_collects (metrics, events or alarms are enabled) are defined at the end of this file, and the paths in vars/main.yml.
-
-# An exporter that is already enabled or running is the user's. This comes first, because installing a package enables its unit.
-- name: Record the exporters that this role enables
-  ansible.builtin.shell: |
-    set -eu
-    set -- {{ __monitoring_wanted.exporters | map('extract', __monitoring_units) | join(' ') }}
-    for unit; do
-        record={{ __monitoring_record }}$unit
-        if [ -e "$record" ] || systemctl --quiet is-enabled "$unit" || systemctl --quiet is-active "$unit"; then continue; fi
-        install -D -m 0644 /dev/null "$record"
-        echo "$unit"
-    done
-  register: __monitoring_recorded
-  changed_when: __monitoring_recorded.stdout != ''
-
 - name: Set up metrics and events
   evernat.aws.host_state:
     packages: "{{ __monitoring_wanted.exporters | map('extract', __monitoring_packages) | list }}"
@@ -68,12 +53,14 @@
       - {path: "{{ __monitoring_record ~ __monitoring_units.node }}", state: absent, when: "{{ not __monitoring_has_metrics }}"}
       - {path: "{{ __monitoring_record ~ __monitoring_units.hacluster }}", state: absent, when: "{{ not __monitoring_has_hacluster }}"}
     services:
-      # `if_exists` skips an item unless the given path exists, which '/' always does.
+      # An exporter without a record is the user's, and is never stopped. `if_exists` skips an item unless the path exists, which '/' always does.
       - name: "{{ __monitoring_units.node }}"
         started: "{{ __monitoring_has_metrics }}"
+        record: "{{ __monitoring_record ~ __monitoring_units.node }}"
         if_exists: "{{ '/' if __monitoring_has_metrics else __monitoring_record ~ __monitoring_units.node }}"
       - name: "{{ __monitoring_units.hacluster }}"
         started: "{{ __monitoring_has_hacluster }}"
+        record: "{{ __monitoring_record ~ __monitoring_units.hacluster }}"
         if_exists: "{{ '/' if __monitoring_has_hacluster else __monitoring_record ~ __monitoring_units.hacluster }}"
       - name: evernat-metrics.timer
         started: "{{ __monitoring_collects }}"

@@ -6,12 +6,14 @@ from __future__ import annotations
 
 import json
 import os
+import subprocess
 import sys
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from lab import ROOT
 from lab.operator import Operator, PlaybookRun
 
 pytestmark = pytest.mark.skipif(Path("/etc/evernat").exists(), reason="the role would change this NAT instance")
@@ -81,3 +83,17 @@ def test_check_mode_only_reports_the_changes(installed: Path, tmp_path: Path) ->
     ours = host(tmp_path / "ours", *before)
     assert f'"services": ["{NODE}", "{HACLUSTER}"]' in monitor(installed, tmp_path, ["hacluster"], check=True).output
     assert state_of(ours) == before
+
+
+def test_the_record_precedes_the_package_that_enables_the_unit(tmp_path: Path) -> None:
+    """The module returns at once if a package is missing. Its action then installs that, which may be interrupted."""
+    ours = host(tmp_path / "ours")
+    (tmp_path / "systemctl").write_text(f"#!/bin/sh\n{SYSTEMCTL}\n")
+    (tmp_path / "systemctl").chmod(0o755)
+    options = {"packages": ["evernat-absent"], "services": [{"name": NODE, "record": str(ours / "record")}]}
+    (tmp_path / "options.json").write_text(json.dumps({"ANSIBLE_MODULE_ARGS": options}))
+    environment = {**os.environ, "PATH": f"{tmp_path}:{os.environ['PATH']}", "STATE": str(ours)}
+    command = [sys.executable, ROOT / "plugins/modules/host_state.py", tmp_path / "options.json"]
+    result = json.loads(subprocess.check_output(command, env=environment, timeout=60))
+    assert result["missing"] == ["evernat-absent"]
+    assert state_of(ours) == {"record"}

@@ -14,6 +14,7 @@ from typing import Any
 import pytest
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress.plan import plan
 
+from lab.account import make_subnet
 from lab.operator import Operator, PlaybookRun
 from tests.support.emulator.emulated_site import Site
 from tests.support.emulator.refusals import assert_refused
@@ -101,11 +102,11 @@ def tagged(site: Site) -> Site:
     return site
 
 
-def site_with(site: Site, folder: Path, inventory: Mapping[str, Any], *options: str) -> PlaybookRun:
+def site_with(site: Site, folder: Path, inventory: Mapping[str, Any], *options: str, **more: Any) -> PlaybookRun:
     """Run `site` with an ssh command that always fails."""
     (folder / "hosts.json").write_text(json.dumps(inventory))
     arguments = ("-i", str(folder / "hosts.json"), "-e", "ansible_ssh_executable=/bin/false", *options)
-    return site.play("evernat.aws.site", *arguments, check=False, provision_tags={"needs": "a write"})
+    return site.play("evernat.aws.site", *arguments, check=False, provision_tags={"needs": "a write"}, **more)
 
 
 def test_site_names_the_node_that_lacks_the_variable(tagged: Site, tmp_path: Path) -> None:
@@ -114,6 +115,20 @@ def test_site_names_the_node_that_lacks_the_variable(tagged: Site, tmp_path: Pat
     mark = tagged.aws.calls.mark()
     run = site_with(tagged, tmp_path, {"evernat_hosts": {"vars": {"router_egress": "{{ forgotten | default({}) }}"}}})
     assert_refused(tagged, run, mark, "router_egress is unset or empty for nat-b, but the tag evernat:egress", ADVICE)
+
+
+@pytest.mark.slow
+def test_site_stops_only_the_cluster_that_has_the_tag(tagged: Site, tmp_path: Path) -> None:
+    _subnet, table = make_subnet(tagged.ec2, tagged.account.vpc_id, "10.0.41.0/24", tagged.aws.settings.zone)
+    tables = {"nat": tagged.account.private_route_table_id, "other": table}
+    hosts = {name: {"provision_name": name, "provision_route_table_ids": [each]} for name, each in tables.items()}
+    per_cluster = dict.fromkeys(
+        ("provision_name", "provision_route_table_ids", "provision_eni_ip", "provision_client_cidrs")
+    )
+    run = site_with(tagged, tmp_path, {"evernat_pairs": {"hosts": hosts}}, "--check", **per_cluster)
+    assert "router_egress is unset or empty for nat-a and nat-b" in run.output
+    assert "changed: [other]" in run.output, run.tail()
+    assert "fatal: [other]" not in run.output
 
 
 @pytest.mark.slow

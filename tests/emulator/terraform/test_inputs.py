@@ -172,7 +172,7 @@ ACCEPTED = {
         ),
     ),
     "a topic that is created in the same plan": lambda net: one(net, alarm_topic_arns=[UNKNOWN]),
-    "a window, and a sensitive topic and route table": lambda net: one(
+    "a window and sensitive IDs": lambda net: one(
         net,
         route_table_ids=[Expression(f'sensitive("{net.tables[0]}")')],
         alarm_topic_arns=Expression('sensitive(["arn:aws:sns:eu-west-1:123456789012:pages"])'),
