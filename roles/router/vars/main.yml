@@ -98,7 +98,7 @@ __router_sync_burst: "{{ [[__router_conntrack.nf_conntrack_max | int * 64, 83886
 # Whether Terraform's hand_over is set. Its rollout passes the value, for tasks/check_forward.yml.
 __router_hands_over: false
 # Whether an enforcing egress filter stops the run. Terraform's plan has already shown that the variable is gone.
-__router_keeps_filter: "{{ __router_wanted.egress_is_unset and not __router_wanted.is_terraform }}"
+__router_keeps_filter: "{{ __router_wanted.egress_is_unset and not __router_wanted.egress_is_planned }}"
 # Whether a cutover is about to bring an Elastic IP. The provision role sets __provision_cutover.
 __router_changes_egress_ip: "{{ __provision_cutover | default([]) | select('match', 'eipalloc-') | list | length > 0 }}"
 # The files that show an installed egress filter or NAT64.
