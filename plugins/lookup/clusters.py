@@ -22,6 +22,10 @@ options:
       - Otherwise, the limit may select only hosts that have nothing to do with the clusters.
     type: bool
     default: false
+  checks_tags:
+    description: Whether to refuse C(--tags) and C(--skip-tags) that cannot work with the playbook C(site).
+    type: bool
+    default: false
 """
 
 EXAMPLES = r"""
@@ -41,12 +45,17 @@ from typing import Any
 
 from ansible.errors import AnsibleLookupError
 from ansible.plugins.lookup import LookupBase
-from ansible_collections.evernat.aws.plugins.plugin_utils import _limit, _play
+from ansible_collections.evernat.aws.plugins.plugin_utils import _limit, _play, _tags
 
 
 class LookupModule(LookupBase):
     def run(self, terms: list[Any], variables: Any = None, **kwargs: Any) -> list[str]:
         self.set_options(direct=kwargs)
+        checks_tags = self.get_option("checks_tags") and not _play.is_imported()
+        if checks_tags and (
+            problem := _tags.site_problem(variables["ansible_run_tags"], variables["ansible_skip_tags"])
+        ):
+            raise AnsibleLookupError(problem)
         groups, limit = variables["groups"], variables.get("ansible_limit") or ""
         may_skip = _play.is_imported() or not self.get_option("is_check")
         if problem := _limit.without_cluster(groups, limit, may_skip):

@@ -9,18 +9,14 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from pathlib import Path
 
-PLAYBOOKS_DIR = Path(__file__).resolve().parents[2] / "playbooks"
 CONFIGURE_TAGS = ("check", "router", "cluster", "monitoring", "verify")
 MATCH_UNTAGGED = ("all", "untagged")  # Ansible's special tags that match a task without tags
 ADVICE = "site has no tags: it changes only what differs from the settings. Omit {0}, and use --check for a preview."
 
 
-def site_problem(playbooks: Collection[str], run_tags: Collection[str], skip_tags: Collection[str]) -> str:
-    """Return an error for a command line's playbooks and tags, or ""."""
-    if not playbooks or not all(map(_is_ours, playbooks)):
-        return ""
+def site_problem(run_tags: Collection[str], skip_tags: Collection[str]) -> str:
+    """Return an error for the tags of a run that imports nothing, or ""."""
     if not any(tag in MATCH_UNTAGGED for tag in run_tags):
         return f"{_option('--tags', run_tags)} would run no task. {ADVICE.format('--tags')}"
     if any(tag in MATCH_UNTAGGED for tag in skip_tags):
@@ -28,14 +24,6 @@ def site_problem(playbooks: Collection[str], run_tags: Collection[str], skip_tag
     if any(tag in CONFIGURE_TAGS for tag in skip_tags):
         return f"{_option('--skip-tags', skip_tags)} would skip no task. {ADVICE.format('--skip-tags')}"
     return ""
-
-
-def _is_ours(playbook: str) -> bool:
-    """Return whether an argument is one of the collection's playbooks, by its name or its path."""
-    path = Path(playbook)
-    if path.exists():
-        return path.resolve().parent == PLAYBOOKS_DIR
-    return playbook.startswith("evernat.aws.")
 
 
 def _option(name: str, tags: Collection[str]) -> str:

@@ -24,7 +24,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._settings.names.mispla
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings.places import Context
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings.problem import Kind, Problem, additional
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules import provision, topology
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings.values import rendering
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.values import rendering, templates
 from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.inventory import node_groups
 
 Variables = Mapping[str, Any]
@@ -113,6 +113,16 @@ def egress_filter(context: Context, variables: Variables) -> dict[str, Any]:
     return dict(_value(context, variables, egress_settings.VARIABLE) or {})
 
 
+def has_no_filter(context: Context, variables: Variables) -> bool:
+    """Return whether a node's router_egress is unset or empty. False if only the node's own play can tell."""
+    name = egress_settings.VARIABLE
+    used = templates.used_variables(variables.get(name), variables)
+    if "ansible_facts" in used or any(map(_is_set_later, used - variables.keys())):
+        return False
+    converted = rendering.convert(context.templar, variables, {name: specs.option(name)})
+    return not converted.problems and egress_settings.is_unset(converted.valid.get(name))
+
+
 def limit_problem(cluster: ClusterReading, variables: Variables) -> str:
     """Return an error if --limit leaves out all of the cluster's nodes, or ""."""
     return _limit.without_nodes(
@@ -122,6 +132,11 @@ def limit_problem(cluster: ClusterReading, variables: Variables) -> str:
         variables["inventory_hostname"],
         cluster.settings["name"],
     )
+
+
+def _is_set_later(name: str) -> bool:
+    """Return whether a node may get this variable from its facts or from provisioning."""
+    return name.startswith(("ansible_", "evernat_")) or name in misplaced.DERIVED
 
 
 def _normalized(context: Context, variables: Variables, names: Sequence[str]) -> Settings:

@@ -97,7 +97,8 @@ def read(
         planned=planned.cluster if planned else settings.get("provision", {}),
     )
     problems += everything.problems(settings, host, [*problems, *converted.problems])
-    if "router" in roles and "provision" not in roles:
+    is_terraform = "router" in roles and _is_terraform(context, variables)  # its plan checks the filter's variables
+    if "router" in roles and "provision" not in roles and not is_terraform:
         finds_slips = planned is None or planned.is_final
         problems += additional(problems, _filter_problems(context, variables, settings["router"], finds_slips))
     warnings += everything.warnings(settings)
@@ -105,6 +106,7 @@ def read(
         warnings += monitoring.gateway_warnings(settings["monitoring"], settings["cluster"])
     if "router" in complete:
         settings["router"].update(_for_templates(settings["router"], converted.given, is_valid=not problems))
+        settings["router"]["egress_is_planned"] = is_terraform
     return Reading(settings, problems, shorten(warnings))
 
 
@@ -155,11 +157,13 @@ def _normalize_provision(settings: dict[str, dict[str, Any]]) -> list[Problem]:
     return [*problems, *misnamed.contradictions(settings)]
 
 
-def _filter_problems(context: Context, variables: Variables, router: Variables, finds_slips: bool) -> list[Problem]:
-    """Return the valid settings that would weaken the egress filter. Terraform's plan checks them for its instances."""
+def _is_terraform(context: Context, variables: Variables) -> bool:
     given = rendering.values(context.templar, variables, ["cluster_managed_by"])
-    if given.get("cluster_managed_by") == "terraform":
-        return []
+    return given.get("cluster_managed_by") == "terraform"
+
+
+def _filter_problems(context: Context, variables: Variables, router: Variables, finds_slips: bool) -> list[Problem]:
+    """Return the valid settings that would weaken the egress filter."""
     egress = slips.Filter(variables.get(egress_settings.VARIABLE, {}), router.get("egress", {}))
     found = [unusable(egress_settings.VARIABLE, text) for text in egress_settings.widenings(egress.value)]
     if not (finds_slips and _slips(context, variables, egress, [egress.written])):
@@ -182,5 +186,6 @@ def _for_templates(router: Variables, given: Variables, is_valid: bool) -> dict[
         "fast_path_is_default": rendering.is_blank(fast_path)
         or (isinstance(fast_path, int) and not isinstance(fast_path, bool)),
         "conntrack": conntrack.normalize(router.get("conntrack") or {}),
+        "egress_is_unset": egress_settings.is_unset(router.get("egress")),
         "egress": egress_settings.pack(router.get("egress", {})) if is_valid else "",
     }

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.evernat.aws.plugins.plugin_utils import _play
 from ansible_collections.evernat.aws.plugins.plugin_utils._play import node_problems
 
 NODES = ["nat-a", "nat-b"]
@@ -42,3 +43,16 @@ def test_a_node_that_limit_has_selected_alone_may_use_any_strategy():
 
 def test_an_unreachable_peer_is_not_taken_for_another_batch():
     assert problems(failed=["nat-b"]) == []
+
+
+def test_a_playbook_is_imported_if_the_command_line_names_one_of_the_users(tmp_path, monkeypatch) -> None:
+    def is_imported(*playbooks: str) -> bool:
+        monkeypatch.setattr(_play.context, "CLIARGS", {"args": playbooks})
+        return _play.is_imported()
+
+    own = tmp_path / "site.yml"
+    own.touch()
+    assert not is_imported(str(_play.PLAYBOOKS_DIR / "site.yml"), "evernat.aws.verify")
+    assert is_imported(str(own))
+    assert is_imported("team.network.site")
+    assert is_imported("evernat.aws.site", str(own))

@@ -5,9 +5,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.evernat.aws.plugins.plugin_utils._tags import PLAYBOOKS_DIR, site_problem
-
-SITE = ["evernat.aws.site"]
+from ansible_collections.evernat.aws.plugins.plugin_utils._tags import site_problem
 
 
 @pytest.mark.parametrize(
@@ -23,17 +21,9 @@ SITE = ["evernat.aws.site"]
     ],
 )
 def test_tags_that_cannot_work_are_refused(run, skip, start):
-    assert site_problem(SITE, run, skip).startswith(start)
+    assert site_problem(run, skip).startswith(start)
 
 
 @pytest.mark.parametrize(("run", "skip"), [(["all"], []), (["untagged", "web"], []), (["all"], ["debug", "tagged"])])
 def test_tags_that_leave_the_run_complete_are_accepted(run, skip):
-    assert site_problem(SITE, run, skip) == ""
-
-
-def test_only_a_run_without_a_playbook_of_the_users_is_checked(tmp_path):
-    own = tmp_path / "site.yml"
-    own.touch()
-    assert site_problem([str(PLAYBOOKS_DIR / "site.yml"), "evernat.aws.verify"], ["router"], [])
-    for playbooks in ([str(own)], ["team.network.site"], [*SITE, str(own)]):
-        assert site_problem(playbooks, ["router"], []) == ""
+    assert site_problem(run, skip) == ""
