@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A webhook receiver on the lab's internet that records POST requests."""
+"""A webhook receiver in the lab that records POST requests."""
 
 from __future__ import annotations
 
@@ -16,12 +16,18 @@ URL = f"http://{SERVER_ADDRESSES[0]}:{PORT}/"
 
 
 class Webhook:
-    """Listens at URL, any path of it. told: the JSON that came; authorizations: the header of each."""
+    """Listens on PORT of `address`, at any path. told: the JSON that came; authorizations: the header of each.
 
-    def __init__(self, lab: Lab) -> None:
+    is_private: whether it runs on the first client, instead of at URL on the internet.
+    """
+
+    def __init__(self, lab: Lab, is_private: bool = False) -> None:
+        zone = lab.account.zones[0]
+        self.address = zone.client_address if is_private else SERVER_ADDRESSES[0]
+        namespace = lab.fabric.namespace(zone.client) if is_private else lab.fabric.internet_netns
         self.told: list[dict[str, Any]] = []
         self.authorizations: list[str] = []
-        self._listener = Listener(bound_socket(SERVER_ADDRESSES[0], PORT, lab.fabric.internet_netns), self._keep, None)
+        self._listener = Listener(bound_socket(self.address, PORT, namespace), self._keep, None)
 
     def close(self) -> None:
         self._listener.shutdown()

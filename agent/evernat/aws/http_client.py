@@ -82,9 +82,13 @@ def call_with_timeout(seconds: float, what: str, call: Callable[[], Result]) -> 
 
 
 class HttpClient:
-    """A client for one HTTP(S) server, with one keep-alive connection. `what` names the server in errors."""
+    """A client for one HTTP(S) server, with one keep-alive connection. It uses no proxy and follows no redirect.
 
-    def __init__(self, url: str, what: str) -> None:
+    what: names the server in errors.
+    check_address: gets the connected socket's address before each request, and raises an error to prevent it.
+    """
+
+    def __init__(self, url: str, what: str, check_address: Callable[[str], None] | None = None) -> None:
         parts = urlsplit(url)
         self.what = what
         self.secure = parts.scheme == "https"
@@ -95,6 +99,7 @@ class HttpClient:
         self.host_header = host if default else f"{host}:{self.port}"
         self.path = parts.path or "/"
         self.target = f"{self.path}?{parts.query}" if parts.query else self.path
+        self._check_address = check_address
         self._connection: _Connection | None = None
         self._opening: threading.Thread | None = None
         self._is_retired = False
@@ -140,6 +145,8 @@ class HttpClient:
         if not connection.is_reusable():
             connection.close()
             connection.connect()
+        if self._check_address is not None:
+            self._check_address(connection.address)
         if self._is_retired:
             connection.close()
             raise ConnectionAbortedError("the request was canceled")

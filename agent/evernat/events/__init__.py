@@ -3,5 +3,5 @@
 """Report cluster events, such as a failover or a lost node, to the journal, a webhook and an SNS topic.
 
 `alert` receives the events from Pacemaker, `spool` queues them on disk, and `delivery` sends them.
-`failures` records what went wrong, and `diagnosis` reports it.
+`failures` records what went wrong, and `diagnosis` reports it. `private_address` protects a webhook's secret.
 """

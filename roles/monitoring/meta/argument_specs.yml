@@ -39,8 +39,8 @@ argument_specs:
         no_log: true
         default: ""
         description: >-
-          Secret for the webhook. It is sent in the header C(Authorization), as a C(Bearer) token. With a token or password, the URL must begin with
-          C(https://), unless the server has a private address or name.
+          Secret for the webhook. It is sent in the header C(Authorization), as a C(Bearer) token. Over C(http://), an instance sends a token or
+          password only to a private address or to one in its VPC.
       monitoring_topic_arn:
         type: str
         default: ""

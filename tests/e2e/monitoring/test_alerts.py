@@ -20,7 +20,7 @@ from lab.aws import Fault
 from lab.cluster import wait_for
 from lab.hosts import disk
 from lab.lab import Lab, LabSettings
-from lab.vpc.fabric import OPERATOR_ADDRESS, SERVER_ADDRESSES
+from lab.vpc.fabric import OPERATOR_ADDRESS
 from lab.webhook import PORT, Webhook
 from tests.faults.injectors import REGISTRY
 from tests.faults.scene import Scene
@@ -33,7 +33,7 @@ from tests.support.e2e.problems import on_host
 FILES = ROOT / "roles" / "monitoring" / "files"
 PATIENCE = 120.0
 SHORTER = {"for: 30s": "for: 12s", "for: 2m": "for: 12s", "< 300": "< 30", "for: 1m": "for: 5s", "[30m]": "[30s]"}
-WEBHOOK_NAME = "hooks.internal"  # a token needs HTTPS or a private name
+WEBHOOK_NAME = "hooks.example.com"  # a token needs HTTPS or a private address, whatever the name
 VARIABLES = {
     "provision_failover": "elastic_ip",
     "monitoring_exporters": ["node"],
@@ -74,8 +74,8 @@ def rules() -> str:
 @pytest.fixture(scope="module")
 def watched() -> Iterator[Watched]:
     with Lab(LabSettings(name=lab_name("alerts"), delays=DELAYS)) as lab:
-        webhook = Webhook(lab)
-        lab.fabric.names[WEBHOOK_NAME] = SERVER_ADDRESSES[0]
+        webhook = Webhook(lab, is_private=True)
+        lab.fabric.names[WEBHOOK_NAME] = webhook.address
         pair = ElasticIpPair(lab)
         pair.set_variables(VARIABLES)
         pair.install()

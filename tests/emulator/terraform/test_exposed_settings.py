@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test that the plan refuses a filter that IPv6 or a path would widen, and a webhook's secret in clear text."""
+"""Test that the plan refuses a filter that IPv6 or a path would widen, but no webhook's secret in clear text."""
 
 from __future__ import annotations
 
@@ -53,13 +53,12 @@ def test_the_plan_refuses_each_until_it_is_corrected(root: Deployment) -> None:
     )
     root.write(nat={"zones": net.zones("ab"), "settings": EXPOSED})
     errors = root.plan().errors
-    assert len(errors) == 3
+    assert len(errors) == 2
     text = " ".join(errors)
     for number, cidr in ((0, "::/0"), (1, "2000::/3"), (1, "64:ff9b::/96")):
         assert f"{net.tables[number]} has a route for {cidr}" in text
     assert text.count("has a route for") == 3
     assert "allows every path" in text
-    assert "Use https://" in text
     assert "word-of-the-webhook" not in text
 
     root.ec2.create_tags(Resources=[other_nat], Tags=[{"Key": "evernat:pair", "Value": "nat"}])  # as its own ENI has
@@ -67,7 +66,7 @@ def test_the_plan_refuses_each_until_it_is_corrected(root: Deployment) -> None:
     [error] = root.plan().errors
     assert "64:ff9b::/96" not in error
 
-    corrected = {"router_egress": {**ENFORCE, "ipv6": "unfiltered"}, "monitoring_webhook": "http://10.0.0.9/"}
+    corrected = {"router_egress": {**ENFORCE, "ipv6": "unfiltered"}}
     root.write(nat={"zones": net.zones("ab"), "settings": {**EXPOSED, **corrected}})
     assert root.plan().errors == []
 
@@ -94,6 +93,6 @@ def test_the_route_is_deleted_as_advised_and_never_blocks_a_hand_over_or_destroy
     root.write(nat={**cluster, "settings": EXPOSED, "hand_over": True})
     assert root.plan().errors == []
     root.write(nat={**cluster, "settings": EXPOSED})
-    assert len(root.plan().errors) == 3
+    assert len(root.plan().errors) == 2
     root.destroy()
     assert root.leftovers() == {}

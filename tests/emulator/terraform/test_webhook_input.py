@@ -1,44 +1,66 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Compare webhook.tf with Ansible's check of a webhook's secret. The file is evaluated without a provider."""
+"""Test the warning about a webhook's secret in clear text. The files are evaluated without a provider."""
 
 from __future__ import annotations
 
 import shutil
 from pathlib import Path
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings_checks import PRIVATE_HOST_PATTERNS
+import pytest
 
 from lab import ROOT
-from tests.support.plugins.webhook_settings import EXPOSED, SAFE
 from tests.support.terraform.deployment import hcl
 from tests.support.terraform.tofu import Tofu, install
 
-WRAPPER = """
-variable "settings" {}
-output "is_exposed" { value = local.exposes_webhook_secret }
-output "patterns" { value = local.private_host_patterns }
-"""
+SECRET = "word-of-the-webhook"
+HOSTS = [
+    "hooks.example.com", "internal-alerts-1.eu-west-1.elb.amazonaws.com", "alertmanager:9093", "203.0.113.9",
+    "10.0.0.9:8080", "[fd00::9]", "localhost.example.com", "127.0.0.1.example.com",
+]  # fmt: skip
+# URLs and tokens
+WARNED = [
+    *((f"http://{host}/nat", SECRET) for host in HOSTS),
+    (f"http://user:{SECRET}@hooks.example.com/nat", ""),
+    (f"http://{SECRET}@hooks.example.com", ""),
+    (f"http://localhost:{SECRET}@localhost@hooks.example.com", ""),
+    (" \u201cHTTP://hooks.example.com?a=@localhost\u201d\n", SECRET),
+]
+QUIET = [
+    *((f"http://{host}/nat", SECRET) for host in ("LocalHost", "127.0.0.2:9000", "[::1]:9000")),
+    (f"https://user:{SECRET}@hooks.example.com/nat", ""),
+    ("https://hooks.example.com/nat", SECRET),
+    ("http://hooks.example.com/a@b", ""),
+    ("http://hooks.example.com/nat", " \n"),
+    ("http://hooks.example.com/nat", None),
+    ("", SECRET),
+    (None, None),
+]
+# An output that is still sensitive would fail the apply.
 CALLER = """
 module "each" {{
   source   = "./webhook"
   count    = {count}
-  settings = {settings}[count.index]
+  settings = sensitive({settings}[count.index])
 }}
-output "found" {{ value = module.each }}
+output "warnings" {{ value = module.each[*].webhook_warnings }}
 """
 
 
-def test_the_same_webhooks_are_refused_as_by_ansible(installed: None, tmp_path: Path) -> None:
+@pytest.mark.usefixtures("installed")
+def test_each_secret_over_http_gets_a_warning_except_on_loopback(tmp_path: Path) -> None:
     (tmp_path / "webhook").mkdir()
-    (tmp_path / "webhook/main.tf").write_text(WRAPPER)
-    shutil.copy(ROOT / "terraform/webhook.tf", tmp_path / "webhook")
-    cases = [*EXPOSED, *SAFE]
+    (tmp_path / "webhook/main.tf").write_text('variable "settings" {}\n')
+    for name in ("webhook.tf", "webhook_warnings.tofu"):
+        shutil.copy(ROOT / "terraform" / name, tmp_path / "webhook")
+    cases = [*WARNED, *QUIET]
     settings = [{"monitoring_webhook": url, "monitoring_webhook_token": token} for url, token in cases]
     (tmp_path / "main.tf").write_text(CALLER.format(count=len(cases), settings=hcl(settings)), encoding="utf-8")
     run = Tofu([str(install() / "bin/tofu")], tmp_path, {"HOME": str(tmp_path), "CHECKPOINT_DISABLE": "1"})
     run("init", "-no-color")
+    output = run("plan", "-no-color")
+    assert "settings.monitoring_webhook begins with http://" in output
+    assert SECRET not in output
+    assert "example.com" not in output
     run.apply()
-    found = run.outputs()["found"]
-    assert [case for case, each in zip(cases, found, strict=True) if each["is_exposed"]] == EXPOSED
-    assert found[0]["patterns"] == [*PRIVATE_HOST_PATTERNS]
+    assert [case for case, warnings in zip(cases, run.outputs()["warnings"], strict=True) if warnings] == WARNED
