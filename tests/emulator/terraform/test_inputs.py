@@ -135,6 +135,11 @@ REFUSED = {
         "Name one Elastic IP for each",
     ),
     "large cloud_init": (lambda net: one(net, cloud_init=f"#{Random(0).randbytes(16000).hex()}"), "is too large"),
+    "cloud_init in base64": (lambda net: one(net, cloud_init="I2Nsb3VkLWNvbmZpZw=="), "without base64"),
+    "sensitive cloud_init with invalid YAML": (
+        lambda net: one(net, cloud_init=Expression('sensitive("#cloud-config\\na: [b")')),
+        "cloud_init is not valid YAML",
+    ),
 }
 # The validation of a variable ends the plan before any other check.
 INVALID = {
@@ -147,7 +152,6 @@ INVALID = {
     "unknown failover": (lambda net: one(net, failover="eip"), 'failover is "eip". Use "elastic_ip"'),
     "nine subnets": (lambda net: one(net, subnet_ids=net.public * 3), "at most eight"),
     "no instance type": (lambda net: one(net, instance_types=[]), "Name at least one type"),
-    "cloud_init in base64": (lambda net: one(net, cloud_init="I2Nsb3VkLWNvbmZpZw=="), "without base64"),
 }
 
 
@@ -178,6 +182,8 @@ ACCEPTED = {
         alarm_topic_arns=Expression('sensitive(["arn:aws:sns:eu-west-1:123456789012:pages"])'),
         settings={"cluster_maintenance_window": " sundays 3:00 - 5:00 UTC"},
     ),
+    "unknown user data": lambda net: one(net, cloud_init=UNKNOWN),
+    "a hand-over with ignored user data": lambda net: one(net, cloud_init="# Rules\n#!/bin/sh\ntrue", hand_over=True),
     "unknown conntrack value": lambda net: one(net, settings={"router_conntrack": {"nf_conntrack_max": UNKNOWN}}),
     "settings as a map of strings": lambda net: one(
         net, settings=Expression('tomap({ cluster_token = 2000, cluster_repair_drift = "route,elastic_ip" })')

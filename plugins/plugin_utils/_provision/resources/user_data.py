@@ -10,6 +10,8 @@ from email.message import Message
 from email.mime.multipart import MIMEMultipart
 from email.mime.text import MIMEText
 
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources.user_data_check import is_mime
+
 # For NAT64, the NAT ENI's security group is open to ::/0. cloud-init configures that ENI's IPv6 address at the first
 # boot, minutes before the role `router` loads its firewall. A boot hook runs before sshd starts.
 NO_SSH_OVER_IPV6 = """#cloud-boothook
@@ -31,4 +33,4 @@ def build(given: str, has_nat64: bool, ssh_port: int) -> str:
 
 def _as_part(text: str) -> Message:
     """Keep the user's own archive. cloud-init recognizes any other text by its first line."""
-    return message_from_string(text) if "mime-version:" in text[:4096].lower() else MIMEText(text, "plain", "utf-8")
+    return message_from_string(text) if is_mime(text) else MIMEText(text, "plain", "utf-8")
