@@ -16,11 +16,16 @@ description:
   - The task warns if cloud-init ends with an error, and fails if the host cannot be reached.
   - It also fails if the host refuses the SSH key for a minute. If the role C(evernat.aws.provision) has just launched
     the host with user data, which may install the key, it only warns at that point, and waits until O(timeout).
+  - Finally, it fails if the host's Python, or the interpreter that is configured for Ansible, is older than 3.11.
   - PRIVATE to the collection. It may change in any release.
 author:
   - evernat.aws contributors (!UNKNOWN)
 extends_documentation_fragment: evernat.aws._attributes.host
 options:
+  wait:
+    description: With V(false), the task only checks Python, and a host that does not respond is unreachable at once.
+    type: bool
+    default: true
   timeout:
     description: The seconds to wait for the host to become reachable, at first and after a reboot.
     type: int
