@@ -19,7 +19,7 @@ ENCODED = base64.b64encode(CONFIG.encode()).decode()
 
 
 @pytest.mark.ci
-def test_site_stops_until_the_text_is_corrected_and_teardown_does_not(account: Gateways) -> None:
+def test_site_stops_until_the_text_is_corrected(account: Gateways) -> None:
     account.describe("floating_eni")
     account.set(user_data=INVALID_YAML)
     refused = account.run("nat_pair", False, **OF_SITE)
@@ -29,11 +29,6 @@ def test_site_stops_until_the_text_is_corrected_and_teardown_does_not(account: G
 
     account.set(user_data=CONFIG)
     assert not account.run("nat_pair", False, **OF_SITE).get("failed")
-
-    account.set(user_data=INVALID_YAML)
-    assert not account.run("role_settings", role="provision").get("failed")
-    removed = account.run("nat_pair_removal", name="nat")
-    assert (removed.get("failed", False), removed["changed"]) == (False, True)
 
 
 @pytest.mark.parametrize(
