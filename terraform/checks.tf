@@ -114,8 +114,8 @@ resource "terraform_data" "inputs" {
       error_message = "${local.unaccepted_routes_text} If Terraform manages the route, this error also stops the plan that deletes it: remove it from your configuration, and first run `terraform apply -target=ADDRESS` with the address of that route."
     }
     precondition {
-      condition     = var.hand_over || !local.exposes_webhook_secret
-      error_message = "settings.monitoring_webhook begins with http:// and has a public name or address, so anyone on the network path could read its token or password. Use https://, or the server's private IP address."
+      condition     = var.hand_over || local.cloud_init_problem == ""
+      error_message = local.cloud_init_problem
     }
     precondition {
       condition     = length(local.conntrack_problems) == 0

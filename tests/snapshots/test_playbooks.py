@@ -121,6 +121,11 @@ def test_a_forgotten_filter_stops_the_run_before_any_node_changes(playbook: str,
     assert played[-1]["task"] == "Check the node's firewall"
 
 
+@pytest.mark.parametrize("playbook", ["site", "configure", "verify-existing", "switchover", "teardown"])
+def test_only_a_deployment_checks_the_nodes_python(playbook: str, notes: Notes) -> None:
+    assert ("python-of-node" in str(notes(playbook))) == (playbook in ("site", "configure"))
+
+
 @pytest.mark.parametrize("playbook", ["switchover"])
 def test_a_switchover_checks_the_images_once(playbook: str, notes: Notes) -> None:
     tasks = [note["task"] for note in notes(playbook)[:-1]]

@@ -102,9 +102,9 @@ two zones with fencing, on Debian 12:
       - {name: nat-b, address: 10.0.3.11, instance_id: i-0000000000000000b}
     ansible_facts: {distribution_major_version: "12"}
   shows: *quorum
-fencing with other times, on Ubuntu 22.04:
+fencing with other times, on Ubuntu 24.04:
   role: cluster
-  with: {cluster_fencing: aws, cluster_nodes: *fenced, cluster_fencing_delay: 7, cluster_fencing_timeout: 111, ansible_facts: {distribution_major_version: "22"}}
+  with: {cluster_fencing: aws, cluster_nodes: *fenced, cluster_fencing_delay: 7, cluster_fencing_timeout: 111, ansible_facts: {distribution_major_version: "24"}}
   shows: [__cluster_packages, __cluster_fence_devices, properties.xml.j2, pacemaker.service.conf.j2, corosync.service.conf.j2]
 
 # --- cluster: existing node state

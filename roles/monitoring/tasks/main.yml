@@ -7,5 +7,9 @@
     role: monitoring
   register: __monitoring_wanted  # the validated role variables, which setup.yml reads
 
+- name: Check the node's Python
+  evernat.aws.nat_host_ready:
+    wait: false
+
 - name: Set up metrics and events
   ansible.builtin.import_tasks: "{{ role_path }}/tasks/setup.yml"

@@ -50,7 +50,7 @@ def written(folder: Path, text: str) -> str:
 def test_the_variables_of_the_nodes_group_are_checked(dual_stack: Site, tmp_path: Path) -> None:
     mark = dual_stack.aws.calls.mark()
     run = dual_stack.play("evernat.aws.site", "-i", written(tmp_path, IN_GROUP), check=False)
-    sentences = ("sends ::/0 to eigw-", "verify is not indented", "allows every path", "Use https://, or the server's")
+    sentences = ("sends ::/0 to eigw-", "verify is not indented", "allows every path", "begins with http://")
     assert_refused(dual_stack, run, mark, *sentences)
     assert "word-of-the-webhook" not in run.output
     assert dual_stack.play("evernat.aws.site", "-i", written(tmp_path, CORRECTED), "--check").changed

@@ -16,6 +16,7 @@ from typing import Any, Literal, cast
 from ansible_collections.evernat.aws.plugins.module_utils._aws import resource_ids
 from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import OWNER_TAG
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.settings import Network, Settings, is_absent
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources import user_data_check
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings.problem import (
     Problem,
     labelled,
@@ -83,6 +84,7 @@ def problems(wanted: Settings) -> Iterator[Problem]:
     yield from _check_networks(wanted)
     yield from _check_addresses(wanted)
     yield from _check_aws_formats(wanted)
+    yield from _check_user_data(wanted)
     if wanted.get("system") in RETIRED_CHOICES["provision_system"]:
         yield unusable(
             "provision_system",
@@ -213,6 +215,12 @@ def _check_aws_formats(wanted: Settings) -> Iterator[Problem]:
         yield malformed(
             "provision_tags", f"provision_tags: {OWNER_TAG} is reserved for the Terraform module. Use another key."
         )
+
+
+def _check_user_data(wanted: Settings) -> Iterator[Problem]:
+    may_be_base64 = not wanted.get("nat64") and wanted.get("system") != "debian-12"
+    if text := user_data_check.problem(wanted.get("user_data", ""), may_be_base64):
+        yield unusable("provision_user_data", text)
 
 
 def _not_matching(texts: Iterable[Any], pattern: str) -> list[str]:

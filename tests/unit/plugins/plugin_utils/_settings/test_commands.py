@@ -33,6 +33,7 @@ NOT_USED = [
     {"monitoring_topic_arn": trust_as_template("{{ 1 / 0 }}")},
     {"provision_system": "ubuntu-22.04"},
     {"provision_timeout": 0},
+    {"provision_user_data": "# Copyright\n#cloud-config\npackages: [a]\n"},
     {"provision_role_path": "/a b/"},
     {"provision_spot": True, "provision_replace_hosts": False},
 ]
