@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from datetime import timezone
+from datetime import UTC
 from typing import Any, NamedTuple
 
 from lab.aws import alarm_rules
@@ -95,7 +95,7 @@ def _points(metrics: Any, metric: Mapping[str, Any]) -> list[tuple[float, float]
     """Return the times and values of a metric. All of its dimensions must match."""
     wanted = metric["Namespace"], metric["MetricName"], {(d["Name"], d["Value"]) for d in metric.get("Dimensions", ())}
     return [
-        (each.timestamp.replace(tzinfo=each.timestamp.tzinfo or timezone.utc).timestamp(), each.value)
+        (each.timestamp.replace(tzinfo=each.timestamp.tzinfo or UTC).timestamp(), each.value)
         for each in metrics
         if (each.namespace, each.name, {(d.name, d.value) for d in each.dimensions}) == wanted
     ]

@@ -9,7 +9,7 @@ import hmac
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 from botocore.auth import S3SigV4Auth, SigV4Auth
@@ -100,7 +100,7 @@ def _role_session(
         raise _unknown(signed.service)
     credentials = Credentials(signed.key, session.secret_access_key, session.session_token)
     _check_signature(signed, method, url, headers, body, credentials, settings.now())
-    is_over = session.expiration.replace(tzinfo=timezone.utc) <= datetime.now(timezone.utc)
+    is_over = session.expiration.replace(tzinfo=UTC) <= datetime.now(UTC)
     if is_over or settings.credentials_expired:
         raise _expired(signed.service)
     return Caller(session.arn, session.session_name, session)
@@ -135,7 +135,7 @@ def _check_signature(
 
 def _check_age(date: str, service: str, now: datetime) -> None:
     try:
-        sent = datetime.strptime(date, "%Y%m%dT%H%M%SZ").replace(tzinfo=timezone.utc)
+        sent = datetime.strptime(date, "%Y%m%dT%H%M%SZ").replace(tzinfo=UTC)
     except ValueError:
         raise _unknown(service) from None
     if abs((now - sent).total_seconds()) > OLDEST:

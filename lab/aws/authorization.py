@@ -9,7 +9,7 @@ import re
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 from lab.aws import backends, cloudwatch, placement, policy, s3, scaling, stacks
@@ -120,7 +120,7 @@ def _common_context(
     """The keys that every call of a role has."""
     region = backend.region_name
     session = caller.session
-    now = datetime.now(timezone.utc)
+    now = datetime.now(UTC)
     context = {
         "ec2:region": [region],
         "aws:requestedregion": [region],

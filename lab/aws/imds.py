@@ -12,7 +12,7 @@ import threading
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from lab.aws import backends, scaling, snapshot, spot
@@ -165,7 +165,7 @@ class Metadata:
                 "info": lambda: _json(
                     {
                         "Code": "Success",
-                        "LastUpdated": _stamp(datetime.now(timezone.utc)),
+                        "LastUpdated": _stamp(datetime.now(UTC)),
                         "InstanceProfileArn": profile.arn,
                         "InstanceProfileId": profile.id,
                     }
@@ -189,7 +189,7 @@ class Metadata:
 
     def credentials(self, instance: Any, role: Any) -> dict[str, str]:
         """Keys of the instance's role, the same ones until they are near their end."""
-        now = datetime.now(timezone.utc)
+        now = datetime.now(UTC)
         session = self._credentials.get(instance.id)
         margin = min(timedelta(minutes=5), timedelta(seconds=self._settings.credentials_lifetime / 4))
         if session is None or session.role_arn != role.arn or _expiry(session) - margin <= now:
@@ -224,7 +224,7 @@ class Metadata:
 
 
 def _expiry(session: Any) -> datetime:
-    expiry: datetime = session.expiration.replace(tzinfo=timezone.utc)
+    expiry: datetime = session.expiration.replace(tzinfo=UTC)
     return expiry
 
 
@@ -289,7 +289,7 @@ def _identity(instance: Any) -> bytes:
             "instanceId": instance.id,
             "instanceType": instance.instance_type,
             "kernelId": None,
-            "pendingTime": _stamp(instance.launch_time.replace(tzinfo=timezone.utc)),
+            "pendingTime": _stamp(instance.launch_time.replace(tzinfo=UTC)),
             "privateIp": instance.private_ip,
             "ramdiskId": None,
             "region": instance.ec2_backend.region_name,

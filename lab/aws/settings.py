@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 from lab.profiles import Profile
 
@@ -134,4 +134,4 @@ class AwsSettings:
 
     def now(self) -> datetime:
         """What AWS's clock shows."""
-        return datetime.now(timezone.utc) + timedelta(seconds=self.clock_skew)
+        return datetime.now(UTC) + timedelta(seconds=self.clock_skew)

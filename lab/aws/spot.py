@@ -7,7 +7,7 @@ Persistent requests, whose instances can be stopped, are not emulated.
 
 from __future__ import annotations
 
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import Any
 
@@ -46,7 +46,7 @@ def interrupt(instance: Any) -> None:
     if instance.lifecycle != SPOT:
         raise ValueError(f"{instance.id} is no spot instance")
     notice = world().settings.spot_notice
-    instance.taken_back_at = datetime.now(timezone.utc) + timedelta(seconds=notice)
+    instance.taken_back_at = datetime.now(UTC) + timedelta(seconds=notice)
     world().follow(notice, partial(_take_back, instance))
 
 

@@ -8,7 +8,7 @@ import ipaddress
 import ssl
 from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from cryptography import x509
@@ -43,7 +43,7 @@ def make_ca(folder: Path) -> Authority:
     authority = Authority(folder, folder / "ca.crt", folder / "ca.key")
     if authority.key.exists() and authority.certificate.exists():
         found = x509.load_pem_x509_certificate(authority.certificate.read_bytes())
-        if found.not_valid_after_utc > datetime.now(timezone.utc) + SKEW:
+        if found.not_valid_after_utc > datetime.now(UTC) + SKEW:
             return authority
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "evernat lab CA")])
@@ -93,7 +93,7 @@ def server_context(pair: Pair) -> ssl.SSLContext:
 
 
 def _builder(subject: x509.Name, issuer: x509.Name, key: ec.EllipticCurvePrivateKey) -> x509.CertificateBuilder:
-    now = datetime.now(timezone.utc)
+    now = datetime.now(UTC)
     return (
         x509.CertificateBuilder()
         .subject_name(subject)

@@ -12,7 +12,7 @@ import re
 import subprocess
 import sys
 from collections.abc import Iterator
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
@@ -31,7 +31,7 @@ class Clients:
 
     def __init__(self, gateways: int) -> None:
         self._page: dict[str, list[Json]] = {"NatGateways": [], "Subnets": [], "RouteTables": []}
-        created = datetime.now(timezone.utc) - timedelta(days=100)
+        created = datetime.now(UTC) - timedelta(days=100)
         for number in range(gateways):
             vpc, zone = divmod(number, len(ZONES))
             subnet = {"VpcId": f"vpc-{vpc}", "SubnetId": f"subnet-{number}", "AvailabilityZone": ZONES[zone]}

@@ -285,7 +285,7 @@ def read_units(output: str, names: Iterable[str]) -> dict[str, Unit]:
             properties["ActiveState"] in ("active", "activating", "reloading"),
             properties["UnitFileState"].startswith("enabled"),
             properties["NeedDaemonReload"] == "yes",
-            datetime.datetime.strptime(since, TIMESTAMP_FORMAT).replace(tzinfo=datetime.timezone.utc).timestamp(),
+            datetime.datetime.strptime(since, TIMESTAMP_FORMAT).replace(tzinfo=datetime.UTC).timestamp(),
         )
     return units
 

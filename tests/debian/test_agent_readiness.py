@@ -22,7 +22,7 @@ from tests.support.debian_pacemaker import RECORDED, as_old
 
 def rule(lifetime: int) -> str:
     """What `crm_resource --ban --node nat-b --lifetime` writes; it ends in so many seconds."""
-    end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=lifetime)
+    end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=lifetime)
     return (
         '<rsc_location id="cli-ban-eni-on-nat-b" rsc="eni" role="Started">'
         '<rule id="cli-ban-eni-on-nat-b-rule" score="-INFINITY" boolean-op="and">'

@@ -9,7 +9,7 @@ import json
 import time
 import traceback
 from collections.abc import Callable, Collection
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 from tools.acceptance import cleanup, diagnostics, network, questions, web_client
 from tools.acceptance.account import AWS_ERRORS, Failure, explain, filters, tags_of
@@ -117,7 +117,7 @@ class Run:
 
     def _run_stage(self, stage: Stage, step: Callable[[], object]) -> None:
         began, stages = time.monotonic(), self._report.stages
-        stage.result, stage.started = RUNNING, datetime.now(timezone.utc).isoformat(timespec="seconds")
+        stage.result, stage.started = RUNNING, datetime.now(UTC).isoformat(timespec="seconds")
         try:
             self._show(f"[{stages.index(stage) + 1}/{len(stages)}] {stage.name}")
             self._save()

@@ -123,7 +123,7 @@ class HttpClient:
         except ApiError:
             self.close()
             raise
-        except socket.timeout:
+        except TimeoutError:
             self.close()
             raise ApiError("Timeout", f"no answer from {self.what} within {timeout:.1f} s") from None
         except OSError as error:

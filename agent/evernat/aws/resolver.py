@@ -147,8 +147,8 @@ class _Race:
                 return self._winner
             first = next(iter([*self._addresses, *cached]), "")
             if first:
-                raise self._errors.get(first) or socket.timeout(f"no address of {name} responded in time")
-            raise self._lookup_error or socket.timeout(f"{name} could not be resolved in time")
+                raise self._errors.get(first) or TimeoutError(f"no address of {name} responded in time")
+            raise self._lookup_error or TimeoutError(f"{name} could not be resolved in time")
 
     def _start_attempts(self, cached: Sequence[str]) -> None:
         """Return after a success, the last failure or the timeout. A short timeout shortens the head starts."""

@@ -168,7 +168,7 @@ class Events:
             self._socket.settimeout(max(0.0, end - time.monotonic()))
             try:
                 self.pieces.append(self._socket.recv(RECV_BYTES))
-            except (BlockingIOError, socket.timeout):
+            except (TimeoutError, BlockingIOError):
                 break
             except OSError as error:
                 if error.errno != errno.ENOBUFS:

@@ -55,7 +55,7 @@ class Echo:
             self._socket.settimeout(max(0.0, end - time.monotonic()))  # 0: do not wait
             try:
                 packet = self._socket.recv(2048)
-            except (socket.timeout, BlockingIOError):
+            except (TimeoutError, BlockingIOError):
                 return False
             except OSError:  # an earlier request caused an ICMP error
                 if time.monotonic() >= end:

@@ -161,7 +161,7 @@ def _read(wire: socket.socket, client: str, until: float) -> list[Segment]:
         wire.settimeout(max(0.001, until - time.monotonic()))
         try:
             data, where = wire.recvfrom(128)
-        except socket.timeout:
+        except TimeoutError:
             break
         leaves = where[2] == socket.PACKET_OUTGOING
         if len(data) >= 40 and data[0] >> 4 == 4 and data[9] == socket.IPPROTO_TCP:

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import json
 import time
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
 from _evernat_core.api import ApiError
@@ -71,7 +71,7 @@ def interruption_time(notice: str, now: float) -> int:
         at = datetime.strptime(json.loads(notice)["time"], "%Y-%m-%dT%H:%M:%SZ")
     except (ValueError, LookupError, TypeError):
         return int(now)
-    return int(at.replace(tzinfo=timezone.utc).timestamp())
+    return int(at.replace(tzinfo=UTC).timestamp())
 
 
 def leave(log: Log, at: int, is_new: bool) -> None:

@@ -37,7 +37,7 @@ async def wait_for_end_of_input(seconds: float) -> None:
     loop.add_reader(0, ended.set)
     try:
         await asyncio.wait_for(ended.wait(), seconds)
-    except asyncio.TimeoutError:
+    except TimeoutError:
         return
     finally:
         loop.remove_reader(0)

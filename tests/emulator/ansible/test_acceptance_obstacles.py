@@ -4,7 +4,7 @@
 
 import json
 import re
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 import boto3
 import pytest
@@ -35,7 +35,7 @@ def own(account, monkeypatch):
 
 def export_session(account, minutes):
     """Set the variable that `aws configure export-credentials --format env` adds to the keys."""
-    end = datetime.now(timezone.utc) + timedelta(minutes=minutes)
+    end = datetime.now(UTC) + timedelta(minutes=minutes)
     account.user.environment["AWS_CREDENTIAL_EXPIRATION"] = end.isoformat()
 
 

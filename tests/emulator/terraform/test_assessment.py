@@ -8,7 +8,7 @@ import json
 import re
 import subprocess
 import sys
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -33,7 +33,7 @@ def add_gateways(site: Site, gateways: int, zones: int) -> None:
         if number < gateways:
             address = site.ec2.allocate_address()["AllocationId"]
             made = site.ec2.create_nat_gateway(SubnetId=zone.public_subnet_id, AllocationId=address)["NatGateway"]
-            gateway, at = {"NatGatewayId": made["NatGatewayId"]}, datetime.now(timezone.utc) - timedelta(minutes=5)
+            gateway, at = {"NatGatewayId": made["NatGatewayId"]}, datetime.now(UTC) - timedelta(minutes=5)
             site.ec2.get_waiter("nat_gateway_available").wait(WaiterConfig={"Delay": 1})
             dimensions = [{"Name": "NatGatewayId", "Value": made["NatGatewayId"]}]
             point = {"MetricName": "BytesInFromSource", "Dimensions": dimensions, "Timestamp": at, "Value": 4e8}

@@ -13,7 +13,7 @@ import json
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 import pytest
@@ -385,7 +385,7 @@ def test_clocks_that_differ(pair: Pair, skew: float, is_old: bool) -> None:
     (shown,) = answer["NetworkInterfaces"]
     assert (shown["Attachment"]["AttachTime"] - before).total_seconds() == skew
     date = email.utils.parsedate_to_datetime(answer["ResponseMetadata"]["HTTPHeaders"]["date"])
-    assert (date - datetime.now(timezone.utc)).total_seconds() == pytest.approx(skew, abs=10)
+    assert (date - datetime.now(UTC)).total_seconds() == pytest.approx(skew, abs=10)
 
 
 def test_an_old_request(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -394,7 +394,7 @@ def test_an_old_request(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
 
     import botocore.auth
 
-    past = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(hours=1)
+    past = datetime.datetime.now(datetime.UTC) - datetime.timedelta(hours=1)
     monkeypatch.setattr(botocore.auth, "get_current_datetime", lambda remove_tzinfo=True: past.replace(tzinfo=None))
     with refused("RequestExpired"):
         pair.client.describe_vpcs()

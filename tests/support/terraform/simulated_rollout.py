@@ -14,7 +14,7 @@ import shutil
 import threading
 import time
 from collections.abc import Callable
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -293,7 +293,7 @@ class World:
         if name not in self.stacks:
             raise api.ApiError("ValidationError")
         status, since = self.stacks[name]
-        timestamp = datetime.fromtimestamp(since, timezone.utc).isoformat()
+        timestamp = datetime.fromtimestamp(since, UTC).isoformat()
         return [
             {"ResourceType": "WaitConditionHandle", "PhysicalResourceId": f"https://s3.invalid/{name}"},
             {"ResourceType": "WaitCondition", "ResourceStatus": status, "Timestamp": timestamp, "StackId": name},

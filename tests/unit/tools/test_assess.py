@@ -7,7 +7,7 @@ from __future__ import annotations
 import itertools
 import subprocess
 import sys
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -21,7 +21,7 @@ from _evernat_core import dependents
 from tools import assess
 
 ROOT = Path(__file__).parents[3]
-NOW, GIGABYTE = datetime.now(timezone.utc), 2**30
+NOW, GIGABYTE = datetime.now(UTC), 2**30
 KEYS = {
     "describe_nat_gateways": "NatGateways",
     "describe_subnets": "Subnets",

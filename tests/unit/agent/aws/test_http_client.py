@@ -60,7 +60,7 @@ def test_a_request_waits_for_the_connection_that_is_being_opened(monkeypatch: py
     assert connect.call_count == 1
 
 
-@pytest.mark.parametrize("error", [ApiError("Timeout"), socket.timeout(), OSError(), http.client.BadStatusLine("")])
+@pytest.mark.parametrize("error", [ApiError("Timeout"), TimeoutError(), OSError(), http.client.BadStatusLine("")])
 def test_a_connection_that_has_failed_is_broken_off_and_not_used_again(
     monkeypatch: pytest.MonkeyPatch, error: Exception
 ) -> None:

@@ -102,7 +102,7 @@ class Network:
             raise ConnectionRefusedError
         self.ended.wait(timeout)
         self.working = set()  # the time is up
-        raise socket.timeout
+        raise TimeoutError
 
 
 @pytest.fixture

@@ -54,7 +54,7 @@ def test_a_connections_id_and_counters_are_parsed_from_among_its_attributes() ->
 def test_connection_end_events_are_received_and_their_loss_is_reported(wire: Mock) -> None:
     other = message("10.0.2.2", conntrack.GET)
     ended = other + message("10.0.2.1", conntrack.DELETE) + other
-    wire.recv.side_effect = [ended, socket.timeout(), OSError(errno.ENOBUFS, ""), BlockingIOError(), PermissionError()]
+    wire.recv.side_effect = [ended, TimeoutError(), OSError(errno.ENOBUFS, ""), BlockingIOError(), PermissionError()]
     with conntrack.Events() as ends:
         wire.bind.assert_called_once_with((0, 4))
         assert socket.socket.call_args.args[::2] == (socket.AF_NETLINK, netlink.NETLINK_NETFILTER)

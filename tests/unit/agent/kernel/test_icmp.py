@@ -54,7 +54,7 @@ class Wire:
 
     def recv(self, size: int) -> bytes:
         assert self.timeout is not None, "it would wait for ever"
-        found = self.queue.pop(0) if self.queue else socket.timeout() if self.timeout else BlockingIOError()
+        found = self.queue.pop(0) if self.queue else TimeoutError() if self.timeout else BlockingIOError()
         if isinstance(found, OSError):
             raise found
         return found

@@ -247,7 +247,7 @@ def test_a_dump_that_fails_is_no_empty_table(kind: int) -> None:
 
 
 def test_events_that_were_lost_end_the_wait_and_other_errors_are_raised() -> None:
-    kernel = Mock(**{"_socket.recv.side_effect": [socket.timeout(), OSError(errno.ENOBUFS, ""), PermissionError()]})
+    kernel = Mock(**{"_socket.recv.side_effect": [TimeoutError(), OSError(errno.ENOBUFS, ""), PermissionError()]})
     for seconds in (0.25, 0.0):
         Netlink.wait_for_event(kernel, seconds)
     assert [each.args[0] for each in kernel._socket.settimeout.call_args_list] == [0.25, 0.001]

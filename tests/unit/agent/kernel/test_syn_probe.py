@@ -19,7 +19,7 @@ MAC, CLIENT, SERVER = "02:00:00:00:00:01", "10.0.2.1", "192.0.2.10"
 ANSWER = syn_probe.packet(SERVER, (CLIENT, 40000), 443, 1, SYN | ACK)
 ASKED, TRANSLATED = (syn_probe.packet(each, (SERVER, 443), 40000, 0, SYN) for each in (CLIENT, "10.0.1.100"))
 RESET = syn_probe.packet(SERVER, (CLIENT, 40000), 443, 0, RST | ACK)
-LEAVES, ARRIVES, SILENCE = ("ens6", 0, socket.PACKET_OUTGOING), ("ens6", 0, socket.PACKET_HOST), socket.timeout()
+LEAVES, ARRIVES, SILENCE = ("ens6", 0, socket.PACKET_OUTGOING), ("ens6", 0, socket.PACKET_HOST), TimeoutError()
 
 
 @pytest.fixture

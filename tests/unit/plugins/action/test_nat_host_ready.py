@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import subprocess
 import time
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -122,7 +122,7 @@ def test_a_host_that_goes_down_after_a_refusal_is_unreachable() -> None:
 def test_only_recent_user_data_may_install_the_key_later(
     clock: VirtualClock, age: int, key_at: int, ends_at: int, fails: bool
 ) -> None:
-    launch = datetime.fromtimestamp(clock.time() - age, timezone.utc)
+    launch = datetime.fromtimestamp(clock.time() - age, UTC)
     waiting = action(nat_host_ready.ActionModule, Sshd(clock, key_at))
     waiting._display = mock.Mock()
     result = waiting.run(task_vars={**HOST, "__provision_user_data_began": str(launch)})
@@ -222,6 +222,6 @@ def test_a_stopped_host_fails_a_preview_without_an_attempt() -> None:
 def test_a_delegated_wait_uses_the_variables_of_the_node(clock: VirtualClock) -> None:
     waiting = action(nat_host_ready.ActionModule, Sshd(clock))
     waiting._task.delegate_to = "nat-a"
-    node = {**HOST, "__provision_user_data_began": str(datetime.fromtimestamp(clock.time(), timezone.utc))}
+    node = {**HOST, "__provision_user_data_began": str(datetime.fromtimestamp(clock.time(), UTC))}
     result = waiting.run(task_vars={"inventory_hostname": "localhost", "hostvars": {"nat-a": node}})
     assert (clock.now(), result["msg"].startswith("nat-a answers at 203.0.113.8")) == (300, True)

@@ -22,7 +22,7 @@ from tests.support.plugins.sample_pair import FOUND, instance, table
 ENI, TAG = "eni-nat", "evernat:pair"
 ADDRESS = {"private_ip": "10.0.1.100", "public_ip": "198.51.100.7", "allocation_id": "eipalloc-7"}
 ROUTE = {"route_table_id": "rtb-clients", "destination_cidr_block": "0.0.0.0/0"}
-SINCE = datetime.datetime(2026, 12, 1, 3, 4, 5, tzinfo=datetime.timezone.utc)
+SINCE = datetime.datetime(2026, 12, 1, 3, 4, 5, tzinfo=datetime.UTC)
 HELD = {"InstanceId": "i-a", "DeleteOnTermination": False, "AttachTime": SINCE, "Status": "attached"}
 SHARED = {**FOUND["interfaces"][0], "AvailabilityZone": "eu-west-1a", "Attachment": HELD}
 OF_ANOTHER = {**SHARED, "NetworkInterfaceId": "eni-x", "VpcId": "vpc-2", "TagSet": [{"Key": TAG, "Value": "another"}]}
