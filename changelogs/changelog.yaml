@@ -1128,14 +1128,59 @@ releases:
     release_date: '2027-01-08'
   0.9.0:
     changes:
+      breaking_changes:
+      - An EKS address in the nodes' ``cluster_endpoint`` is refused, because every
+        failover would go there. Remove it from the group ``evernat_hosts`` or from
+        ``pair.yml``. It may stay in any other group.
+      - Over ``http://``, a node sends a webhook's token or password only to a private
+        address or to one in its VPC, whatever the server's name. If a name such as
+        ``hooks.internal`` resolves to a public address, the node drops the events
+        and reports the problem ``events``. Change such a ``monitoring_webhook`` to
+        ``https://``, and check it with ``sudo evernat events --test``.
+      - 'With Ansible, only an explicit ``mode`` ends an enforcing egress filter.
+        If ``router_egress`` is unset or empty, ``site``, ``configure`` and the role
+        ``router`` stop instead of removing the filter. To remove it, set ``router_egress:
+        {mode: off}`` for one complete run. Terraform is not affected.'
+      - '``provision_system: ubuntu-22.04`` can no longer be deployed, because its
+        Pacemaker cannot recover from a split brain. Build a new cluster, and move
+        the clients as in "Change the topology" in the manual. The value does not
+        stop ``teardown``, ``switchover``, ``to_nat_gateways`` or a bypass.'
+      - '``site`` and Terraform''s plan refuse a ``provision_user_data`` or ``cloud_init``
+        that cloud-init would ignore, such as one with a comment before ``#cloud-config``
+        or with invalid YAML. Your instances lack what that text installs, which may
+        be firewall rules. Correct it, or remove it. With Terraform, a corrected ``cloud_init``
+        replaces the instances one at a time. With Ansible, it applies only to instances
+        that you rebuild. The check does not stop ``teardown``, ``hand_over`` or ``destroy``.'
+      - '``site`` and ``configure`` refuse every setting in a ``group_vars`` or ``host_vars``
+        folder that Ansible does not read for them: in the working directory, or beside
+        a playbook that imports them. ``teardown`` refuses ``provision_elastic_ips``
+        there. Such a setting was ignored. Move the folders beside your inventory,
+        and pass that to every playbook with ``-i``.'
+      - '``site`` has no tags, and now refuses ``--tags``, with which it did nothing,
+        and ``--skip-tags`` with the tags of ``configure``. Omit these options. A
+        playbook of your own that imports ``site`` may still use any tags.'
+      - '``site``, ``configure`` and the roles ``router``, ``cluster`` and ``monitoring``
+        refuse a node with a Python older than 3.11, such as Ubuntu 22.04''s, before
+        they change it. Rebuild such nodes on Debian before you upgrade, or move the
+        clients to a new cluster.'
       bugfixes:
       - A lost probe, followed by a network partition at the end of a switchover,
         no longer moves the Elastic IP back.
+      - A playbook that imports ``verify``, ``switchover``, ``upgrade`` or ``trial``
+        works with a ``--limit`` that selects only other hosts.
+      - An empty text means the default also for ``provision_instance_type``, ``provision_failover``,
+        ``provision_client_cidrs`` and the others that refused it.
       - An instance no longer writes a lease for an Elastic IP that it has just lost.
         That lease delayed its own failover by up to 12 s if the other instance failed
         during a switchover, after a rollback or after a pause.
       - An instance that is short of CPU time keeps forwarding. The NAT resource's
         monitor may take ten minutes, instead of 20 s.
+      - Check mode works on new instances, whose package lists are empty. It reports
+        missing packages without running apt.
+      - Error messages name the cause for a misspelled ``provision_instance_type``,
+        a missing ``cluster_egress_ip``, and the source/destination check of the floating
+        ENI. Without ``cluster_egress_ip``, a URL that does not answer no longer passes
+        the verification.
       - If the source of a switchover fails after a rollback, the target takes over
         without waiting for the rollback to take effect.
       - On Debian 12, a path failure causes a failover, and a node with outdated settings
@@ -1144,6 +1189,7 @@ releases:
         tags that arrive out of order no longer delay it by 12 s.
       - Replacing the watcher on the target of a switchover no longer stops NAT on
         both instances.
+      - The checks of the settings no longer run the lookups in your own variables.
       - The cluster recovers from a failed stop without fencing. It could leave the
         clients without NAT beside a healthy standby, or leave NAT and the watcher
         unmonitored. The new ``evernat-recovery.timer`` has Pacemaker probe the resource
@@ -1151,12 +1197,26 @@ releases:
         ``evernat status`` says to stop the instance.
       - The maintenance window, package scripts and Terraform's replacement of an
         instance also leave a node running whose peer has just failed.
+      - The playbook ``verify`` no longer reports that an admitted subnet has no internet
+        because its route table is not listed. It warns if a network ACL blocks such
+        a subnet.
+      - Variables such as ``egress_allow`` are accepted if a later play's or another
+        cluster's ``router_egress`` uses them.
       - With Elastic IP failover, a standby that had never been active or rebooted
         dropped the client packets that reached it. Until it had been active since
         its boot, it also counted the cluster's pings as martians. The upgrade corrects
         existing standbys.
+      - With the inventory of ``configure``, ``teardown`` and ``trial`` say that they
+        do not support such a cluster.
+      - Your own variables with names that other tools use too, such as a Kubernetes
+        ``cluster_name`` or ``cluster_endpoint``, no longer stop ``site`` or the role
+        ``provision``. The nodes no longer inherit an EKS or RDS endpoint from the
+        group ``all``, and a bypass no longer takes its Region from such a ``cluster_region``.
       - '``site`` no longer restarts a node with an old Corosync key, or terminates
         one with ``state: absent``, that has taken over during the run.'
+      - '``teardown``, ``switchover``, ``verify``, ``upgrade``, ``trial`` and ``to_nat_gateways``
+        fail only on the variables that they use, and warn of other problems. An invalid
+        ``router_conntrack`` or ``cluster_maintenance_window`` stopped them.'
       - '``upgrade --check`` no longer fails if the active node has pending updates.'
       - '``upgrade`` no longer restarts or reboots a node that has taken over, or
         is about to, because its peer failed during the installation. It fails with
@@ -1174,8 +1234,18 @@ releases:
         fails. A ``trial_folder`` that cannot be written stops the playbook before
         the confirmation, and a missing one is created.
       minor_changes:
+      - A deployment no longer refuses an ``http://`` webhook with a secret for its
+        name, so an internal load balancer or a private DNS zone works. It warns about
+        each such webhook, except on loopback. The Terraform module also has the warning
+        in its output ``webhook_warnings``.
       - An Elastic IP failover writes the default routes along with the address, instead
         of one EC2 call later.
+      - An egress allow list may contain blank lines, and ``HOST/*`` means the same
+        as ``HOST``, also in enforce mode.
+      - An exporter that you remove from ``monitoring_exporters`` is stopped and disabled
+        if the role ``monitoring`` enabled it. Earlier releases kept no record of
+        that, so an exporter that they enabled counts as your own. Stop it with ``systemctl
+        disable --now``.
       - If a node waits for its peer and cannot read that peer's state or lease from
         EC2, the journal and ``evernat status`` give the error. They no longer report
         the peer as running or active, so a network partition with such an error is
@@ -1185,23 +1255,39 @@ releases:
       - If the active instance loses its path to the internet, the failover begins
         about 10 s sooner. A fault of only that instance's path that lasts about 9
         s can now cause a failover, as with ``cluster_path_targets``.
+      - Terraform - a sensitive route table ID, instance type, client CIDR or ``iam_path``,
+        such as an SSM parameter, no longer causes a warning in every plan. ``route_table_ids``
+        accepts sensitive IDs too.
+      - The playbook ``configure`` and the roles ``router`` and ``cluster`` compare
+        a changed ID, MAC address or private address of an ENI with EC2 before they
+        change a node. A mistyped value used to take NAT down. Such a change now stops
+        if EC2 does not answer.
       - '``verify`` and ``configure`` name all IAM permissions that a recovery needs
         and the instances'' role lacks, in one warning. It includes ``ec2:DescribeInstanceStatus``,
         without which a node with a floating ENI does not start alone after both instances
         were stopped.'
       release_summary: Released on 2027-01-09. The cluster recovers from two failures
-        in a row, and a path failure costs a third less downtime. No version has run
-        on AWS yet.
+        in a row, and a path failure costs a third less downtime. A forgotten file
+        no longer ends an egress filter, and your own variables stop no playbook.
+        No version has run on AWS yet.
     fragments:
+    - configure.yml
+    - explicit-filter-mode.yml
     - protocol.yml
     - recovery.yml
+    - settings.yml
     - speed.yml
     - state.yml
     - summary.yml
     - trial.yml
     - upgrade.yml
+    - webhook-user-data-python.yml
     modules:
+    - description: (internal) Compare changed ENI settings with EC2 before a node
+        changes
+      name: nat_host_eni
+      namespace: ''
     - description: (internal) Check that the report of a failover trial can be saved
       name: trial_report_check
       namespace: ''
-    release_date: '2027-01-09'
+    release_date: '2027-01-10'
