@@ -8,7 +8,7 @@ from __future__ import annotations
 import copy
 import os
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeAlias
 
 from ansible.errors import AnsibleError
 from ansible.inventory.group import Group
@@ -26,7 +26,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._ssh.inventory import 
     variables_set_for,
 )
 
-Entity = Host | Group
+Entity: TypeAlias = Host | Group
 
 
 class Context(NamedTuple):
