@@ -19,7 +19,7 @@ Changes = Callable[[Site], dict[str, Any]]
 # What is told together costs one run.
 MISREAD = {
     "provision_timeout": ("5m", "provision_timeout is 5m: it must be a whole number, without a unit."),
-    "provision_system": ("debian", "provision_system is debian: it must be debian-13, debian-12, ubuntu-24.04 or"),
+    "provision_system": ("debian", "provision_system is debian: it must be debian-13, debian-12 or ubuntu-24.04."),
     "provision_key_name": (False, "provision_key_name is False, because YAML reads yes, no, on and off as"),
     "provision_hosts": (
         [{"name": "a", "subnet": "x"}],
