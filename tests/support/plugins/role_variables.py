@@ -7,13 +7,13 @@ from __future__ import annotations
 import functools
 from collections.abc import Collection, Mapping
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any, NamedTuple
 
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 from ansible.playbook.task import Task
 from ansible.template import Templar
-from ansible.vars.manager import VariableManager
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings import provisioned, reader, specs
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings.names.misplaced import Scope
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings.places import Context
@@ -42,7 +42,8 @@ def bare_task() -> Task:
     """Return a task whose inventory is empty."""
     task = Task()
     task._loader = LOADER
-    task._variable_manager = VariableManager(LOADER, InventoryManager(LOADER, parse=False))
+    # A real VariableManager would fix the command line's variables for the whole process.
+    task._variable_manager = SimpleNamespace(_inventory=InventoryManager(LOADER, parse=False))
     return task
 
 
