@@ -1266,7 +1266,7 @@ releases:
         and the instances'' role lacks, in one warning. It includes ``ec2:DescribeInstanceStatus``,
         without which a node with a floating ENI does not start alone after both instances
         were stopped.'
-      release_summary: Released on 2027-01-09. The cluster recovers from two failures
+      release_summary: Released on 2027-01-10. The cluster recovers from two failures
         in a row, and a path failure costs a third less downtime. A forgotten file
         no longer ends an egress filter, and your own variables stop no playbook.
         No version has run on AWS yet.

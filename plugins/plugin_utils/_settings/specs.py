@@ -44,7 +44,8 @@ INVENTORY_GROUPS = (
 # roles/provision/tasks/inventory.yml and playbooks/configure.yml set these for each node.
 DERIVED_VARIABLES = frozenset(host_vars.variables({"nodes": [{"name": "a"}, {"name": "b"}]}, "a"))
 # Choices that cannot be deployed. They are still converted, so that such a cluster can be operated and removed.
-RETIRED_CHOICES = {"provision_system": ("ubuntu-22.04",)}
+RETIRED_SYSTEMS = ("ubuntu-22.04",)
+RETIRED_CHOICES = {"provision_system": RETIRED_SYSTEMS}
 
 
 @functools.cache

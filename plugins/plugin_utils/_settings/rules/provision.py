@@ -24,7 +24,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._settings.problem impo
     unusable,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules import aws_limits
-from ansible_collections.evernat.aws.plugins.plugin_utils._settings.specs import RETIRED_CHOICES
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.specs import RETIRED_SYSTEMS
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, cidr_problem
 
 PAIR_NAME_PATTERN = re.compile(r"(?!sg-)[a-z][a-z0-9-]{0,19}")  # the cluster's name
@@ -85,7 +85,7 @@ def problems(wanted: Settings) -> Iterator[Problem]:
     yield from _check_addresses(wanted)
     yield from _check_aws_formats(wanted)
     yield from _check_user_data(wanted)
-    if wanted.get("system") in RETIRED_CHOICES["provision_system"]:
+    if wanted.get("system") in RETIRED_SYSTEMS:
         yield unusable(
             "provision_system",
             f"provision_system is {wanted['system']}, whose Pacemaker and Python are too old. Set it to debian-13. If"

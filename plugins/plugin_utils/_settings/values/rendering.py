@@ -65,6 +65,11 @@ def values(templar: Any, variables: Variables, names: Iterable[str]) -> dict[str
     return {name: valid[name] for name in options if name in valid}
 
 
+def is_set(variables: Variables, name: str) -> bool:
+    """Return whether a variable is defined and not blank."""
+    return not is_blank(variables.get(name))
+
+
 def is_blank(value: Any) -> bool:
     return value is None or (isinstance(value, str) and not value.strip())
 
