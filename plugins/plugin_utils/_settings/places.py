@@ -5,9 +5,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import copy
+import itertools
 import os
 from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
 from typing import Any, NamedTuple, TypeAlias
 
 from ansible.errors import AnsibleError
@@ -62,11 +65,17 @@ def unread_folders(context: Context, host_name: str, wanted: Settings | None = N
 
     Each folder is evaluated for the inventory host. With `wanted`, it is also evaluated for that cluster's nodes.
     """
-    paths = [path for path in _play.project_folders() if _has_variables(path)]
+    paths = [
+        path for path in _play.project_folders() if _has_variables(path) and not _has_inventory(context.task, path)
+    ]
     if not paths:
         return []
     hosts = [_inventory(context.task).get_host(host_name), *(_nodes(context, wanted) if wanted else ())]
-    return [_folder(context.task, path, host) for path in paths for host in hosts]
+    folders = []
+    for path, host in itertools.product(paths, hosts):
+        with contextlib.suppress(AnsibleError):  # another project's files may need a vars plugin that fails here
+            folders.append(_folder(context.task, path, host))
+    return folders
 
 
 class _PartialLoader(DataLoader):
@@ -74,9 +83,10 @@ class _PartialLoader(DataLoader):
 
     def load_from_file(self, *arguments: Any, **options: Any) -> Any:
         try:
-            return super().load_from_file(*arguments, **options)
+            content = super().load_from_file(*arguments, **options)
         except AnsibleError:
             return None
+        return content if isinstance(content, Mapping) else None
 
 
 def _folder(task: Any, path: str, host: Host) -> Folder:
@@ -100,6 +110,12 @@ def _folder(task: Any, path: str, host: Host) -> Folder:
 
 def _has_variables(path: str) -> bool:
     return any(os.path.isdir(os.path.join(path, name)) for name in ("group_vars", "host_vars"))
+
+
+def _has_inventory(task: Any, path: str) -> bool:
+    """Return whether the folder is an inventory source or contains one, so that Ansible reads its variables."""
+    sources = [Path(source).absolute() for source in _inventory(task)._sources if os.path.exists(source)]
+    return any((source if source.is_dir() else source.parent).samefile(path) for source in sources)
 
 
 def _inventory(task: Any) -> Any:

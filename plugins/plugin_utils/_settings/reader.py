@@ -143,7 +143,8 @@ def _with_foreign_value(
     if not shared:
         return []
     given = rendering.convert(context.templar, variables, {name: specs.option(name) for name in shared}).given
-    return [name for name in shared if name in given and common.is_foreign_value(name, given[name])]
+    # A template that fails may need the other tool's hosts, plays or vault password.
+    return [name for name in shared if name not in given or common.is_foreign_value(name, given[name])]
 
 
 def _normalize_provision(settings: dict[str, dict[str, Any]]) -> list[Problem]:

@@ -41,6 +41,7 @@ class Project:
     def __init__(self, folder: Path, groups: Variables, files: Variables, extra: Variables | None = None) -> None:
         self.folder = folder
         self.playbook = "evernat.aws.site"  # on the command line
+        self.sources = [str(folder / "inventory/hosts.json")]
         self._extra = extra or {}
         (folder / "inventory").mkdir(parents=True)
         (folder / "inventory/hosts.json").write_text(json.dumps(groups))
@@ -65,7 +66,7 @@ class Project:
     def _task(self, host: str) -> Iterator[tuple[Context, dict[str, Any]]]:
         loader = DataLoader()
         loader.set_basedir(str(specs.ROLES_DIR.parent / "playbooks"))
-        inventory = InventoryManager(loader, [str(self.folder / "inventory/hosts.json")])
+        inventory = InventoryManager(loader, self.sources)
         manager = VariableManager(loader, inventory)
         manager._extra_vars = dict(self._extra)
         play = Play.load({"hosts": host, "tasks": [{"name": "A task", "action": "debug"}]}, manager, loader)

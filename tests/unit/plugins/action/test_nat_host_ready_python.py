@@ -31,7 +31,9 @@ def check(monkeypatch: pytest.MonkeyPatch, system: str, wait: bool = True, **var
     def answer(command: str, *arguments: Any, **options: Any) -> dict[str, Any]:
         if command == "ansible.builtin.setup":
             return FACTS
-        done = subprocess.run(["sh", "-c", command.replace("/usr/bin/python3", system)], capture_output=True, text=True)
+        done = subprocess.run(
+            ["sh", "-c", command.replace("/usr/bin/python3", system)], capture_output=True, text=True, check=False
+        )
         return said(done.stdout, done.returncode)
 
     monkeypatch.setattr(nat_host_ready, "WAIT_SCRIPT", "echo status: done; exit 0" if wait else "exit 1")

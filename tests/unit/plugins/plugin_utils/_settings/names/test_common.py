@@ -83,6 +83,7 @@ def test_the_nodes_may_have_their_own_value_beside_the_teams(tmp_path: Path) -> 
         ("cluster_endpoint", "shop.cluster-0123abcd.eu-west-1.rds.amazonaws.com"),
         ("cluster_endpoint", "https://10.0.0.9:6443"),
         ("cluster_token", TOKEN),
+        ("cluster_token", "{{ hostvars[groups.k3s_servers[0]].token }}"),
         ("cluster_timeout", "15m"),
         ("monitoring_interval", "30s"),
     ],

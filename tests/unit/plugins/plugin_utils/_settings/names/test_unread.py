@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 from typing import Any
 
@@ -83,8 +84,15 @@ def test_the_users_variable_that_one_of_ours_refers_to_is_refused(tmp_path: Path
     ]
 
 
+def test_a_folder_beside_one_of_several_inventories_is_read(tmp_path: Path) -> None:
+    found = project(tmp_path, {"all": FILTER}, {"all": {"router_egress": {"mode": "monitor"}}})
+    (tmp_path / "common.json").write_text(json.dumps({"web": {"hosts": {"web1": {}}}}))
+    found.sources.insert(0, str(tmp_path / "common.json"))
+    assert found.site().problems == []
+
+
 def test_a_locked_file_hides_no_other(tmp_path: Path) -> None:
-    assert refused(project(tmp_path, {"all/main": FILTER, "all/vault": LOCKED})) == ["router_egress"]
+    assert refused(project(tmp_path, {"all/main": FILTER, "all/vault": LOCKED, "all/list": ["a"]})) == ["router_egress"]
 
 
 @pytest.mark.parametrize(
