@@ -13,8 +13,8 @@ from types import SimpleNamespace
 
 import pytest
 import yaml
-from ansible_collections.evernat.aws.plugins.plugin_utils._provision.checks.variables import MAX_HOSTS
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources import elastic_ips
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings.rules.topology import MAX_HOSTS
 from botocore.exceptions import ClientError
 
 from _evernat_core import dependents
