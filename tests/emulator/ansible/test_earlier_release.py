@@ -61,7 +61,8 @@ def test_only_what_is_meant_is_changed(sites: tuple[Site, Site], release: str, h
         for name, zone in zip("ab", old.account.zones)
     ]
     wanted: dict[str, Any] = {**dict.fromkeys(OF_ONE_INTERFACE), "provision_hosts": hosts} if has_services else {}
-    old.provision(entry_point="main", **wanted)
+    waits_for_ssh = RELEASES.index(release) >= RELEASES.index("9af6290c")  # in its entry point main
+    old.provision(entry_point="resources" if waits_for_ssh else "main", **wanted)
     mark = new.aws.calls.mark()
     new.provision(**wanted)
     meant = {
