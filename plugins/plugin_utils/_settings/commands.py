@@ -54,9 +54,9 @@ class Command(NamedTuple):
     def errors(self, problems: Iterable[Problem]) -> list[str]:
         return texts(problem for problem in problems if self.is_stopped_by(problem))
 
-    def warnings(self, problems: Iterable[Problem]) -> list[str]:
+    def warnings(self, problems: Iterable[Problem], effect: str = "This stops only a deployment.") -> list[str]:
         others = texts(problem for problem in problems if not self.is_stopped_by(problem))
-        return shorten(f"{text} This stops only a deployment." for text in others)
+        return shorten(f"{text} {effect}" for text in others)
 
     def with_defaults(self, role: str, settings: Mapping[str, Any], problems: Iterable[Problem]) -> dict[str, Any]:
         """Return a role's settings with the default for each invalid value that the command can do without."""
