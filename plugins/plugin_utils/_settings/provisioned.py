@@ -77,16 +77,12 @@ def deployment(context: Context, variables: Variables, cluster: ClusterReading, 
     inventory = misplaced.Inventory(variables, cluster.nodes, _group(cluster.settings), value, is_site)
     folders = places.unread_folders(context, variables["inventory_hostname"], cluster.settings) if is_site else []
     unread_problems, unread_warnings = unread.check(folders, names - misplaced.DERIVED)
-    of_nodes = [
-        each for node in cluster.nodes for each in _node_problems(context, variables, cluster.settings, node, is_site)
-    ]
-    problems = [
-        *cluster.problems,
-        *inventory.problems(names),
-        *unread_problems,
-        *additional(cluster.problems, of_nodes),
-    ]
-    return cluster._replace(problems=problems, warnings=[*cluster.warnings, *inventory.warnings(), *unread_warnings])
+    readings = [_read_node(context, variables, cluster.settings, node, is_site) for node in cluster.nodes]
+    of_nodes = additional(cluster.problems, (problem for each in readings for problem in each.problems))
+    problems = [*cluster.problems, *inventory.problems(names), *unread_problems, *of_nodes]
+    warnings = [*cluster.warnings, *inventory.warnings(), *unread_warnings]
+    warnings += [text for each in readings for text in each.warnings]
+    return cluster._replace(problems=problems, warnings=list(dict.fromkeys(warnings)))
 
 
 def conflicts(context: Context, variables: Variables) -> list[Problem]:
@@ -160,13 +156,11 @@ def _is_overridden(problem: Problem, variables: Variables, nodes: Sequence[Scope
     return bool(nodes) and all(name in node.node_only for node in nodes)
 
 
-def _node_problems(
-    context: Context, variables: Variables, wanted: Settings, node: Scope, is_final: bool
-) -> list[Problem]:
+def _read_node(context: Context, variables: Variables, wanted: Settings, node: Scope, is_final: bool) -> reader.Reading:
     overridden = (common.NAMES & misplaced.DERIVED) - {*node.extra}
     missing = common.NAMES - node.variables.keys()
     planned = reader.Planned(wanted, overridden | missing, node.shared, is_final)
-    return reader.read(context, {**variables, **node.variables}, specs.NODE_ROLES, planned=planned).problems
+    return reader.read(context, {**variables, **node.variables}, specs.NODE_ROLES, planned=planned)
 
 
 def _take_from_nodes(
