@@ -141,7 +141,7 @@ def test_check_mode_refreshes_nothing(node, lists):
         node.lists.touch()
     done = node.install("first", check_mode=True)
     assert (node.server.refreshes, (node.root / "first").exists()) == ({}, False)
-    assert ("changed=1" if lists == "current" else "No package matching") in done.stdout
+    assert "changed=1" in done.stdout
 
 
 def errors_in(output):
