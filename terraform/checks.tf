@@ -7,10 +7,7 @@
 
 # These appear in error messages. If a message has a sensitive part, such as an SSM parameter, every plan warns about it.
 locals {
-  instance_types = [
-    for index in range(try(nonsensitive(length(var.instance_types)), length(var.instance_types))) :
-    try(nonsensitive(var.instance_types[index]), var.instance_types[index])
-  ]
+  instance_types = [for type in nonsensitive(sensitive(var.instance_types)) : nonsensitive(sensitive(type))]
   bad_cidrs_json = try(nonsensitive(jsonencode(local.bad_cidrs)), jsonencode(local.bad_cidrs))
 }
 

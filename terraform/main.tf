@@ -11,10 +11,9 @@ locals {
   uses_lists = length(var.zones) == 0
 
   # The list form. Route tables and client CIDRs are assigned to the subnets round-robin.
-  # A loop over the indexes also removes the `sensitive` flag of a whole list. Null has no length.
+  # The list or an ID may be sensitive. `try` would make the whole list unknown if one ID is.
   listed_tables = [
-    for index in range(try(nonsensitive(length(var.route_table_ids)), length(var.route_table_ids), 0)) :
-    try(nonsensitive(var.route_table_ids[index]), var.route_table_ids[index])
+    for id in nonsensitive(sensitive(var.route_table_ids == null ? [] : var.route_table_ids)) : nonsensitive(sensitive(id))
   ]
   listed_zones = { for number, subnet_id in var.subnet_ids : local.letters[number] => {
     subnet_id          = subnet_id
