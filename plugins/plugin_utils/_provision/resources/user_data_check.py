@@ -19,7 +19,7 @@ import zlib
 from collections.abc import Iterator
 from email import message_from_string
 from email.message import Message
-from typing import Any
+from typing import Any, cast
 
 import jinja2
 import yaml
@@ -120,8 +120,7 @@ def _read_part(part: Message) -> tuple[str, str]:
             "is a MIME archive whose boundary does not occur",
             "Begin each part with a line of two hyphens and the boundary from Content-Type.",
         )
-    data = part.get_payload(decode=True)
-    assert isinstance(data, bytes)
+    data = cast(bytes, part.get_payload(decode=True))
     kind = part.get_content_type()
     if GZIP_TYPE_PATTERN.fullmatch(kind):
         text = _unpacked(data)
