@@ -9,10 +9,11 @@ from collections import Counter
 from typing import Any
 
 import pytest
+from ansible_collections.evernat.aws.plugins.plugin_utils._settings import commands, provisioned
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
-from tests.support.plugins.role_variables import judged
+from tests.support.plugins.role_variables import context, inside
 from tests.support.snapshots.gateways import Gateways, account, aws
 from tests.support.snapshots.pairs import REVISION, own
 
@@ -179,7 +180,8 @@ def test_only_site_is_stopped(account: Gateways) -> None:
     account.variables = wanted
     account.moved("finish_bypass")
     account.moved("to_nat_gateways")
-    assert judged(account.variables).problems == []  # the first task of teardown
+    reading = provisioned.read_own(context(), inside("provision", account.variables))
+    assert commands.TEARDOWN.errors(reading.problems) == []  # the first task of teardown
     passes("nat_pair_removal", name="nat", elastic_ips=[])
 
 

@@ -83,7 +83,8 @@ def test_a_later_route_is_a_warning_of_verify_and_stops_no_emergency(account: Ga
         monitoring_webhook="http://user:word@hooks.example.com/",
         router_egress_verify="dns",
     )
-    assert len(refusal(account).splitlines()) == len(account.tables) + 3
+    account.variables["__provision_routes_come_last"] = True  # as `site` sets it
+    assert len(refusal(account).splitlines()) == len(account.tables) + 2  # the webhook gets only a warning
     verified = account.run("nat_pair_verify")
     assert not verified.get("failed"), verified["msg"]
     assert sum("sends ::/0 to eigw-" in text for text in verified["warnings"]) == len(account.tables)
