@@ -9,6 +9,7 @@ import shlex
 from typing import Any
 
 from ansible.plugins.action import ActionBase
+from ansible_collections.evernat.aws.plugins.plugin_utils import _router_probe
 from ansible_collections.evernat.aws.plugins.plugin_utils._egress.settings import unset_problem
 
 ARGUMENT_SPEC = {
@@ -16,6 +17,9 @@ ARGUMENT_SPEC = {
     "stdin": {"default": ""},
     "may_refuse": {"type": "bool", "default": True},
     "find": {"type": "list", "elements": "str", "required": True},
+    "list_clients": {"required": True},
+    "services": {"type": "list", "elements": "dict", "default": []},
+    "address": {"default": ""},
     "policy_files": {"type": "list", "elements": "str", "default": []},
 }
 ENFORCING_PATTERN = '"mode": *"enforce"'
@@ -29,6 +33,8 @@ class ActionModule(ActionBase):
         result: dict[str, Any] = super().run(tmp, task_vars)
         options = self.validate_argument_spec(ARGUMENT_SPEC)[1]
         result.update(changed=False, found=self._existing(options["find"]), is_blocked=False)
+        listing = self._low_level_execute_command(options["list_clients"])["stdout"]
+        result.update(test_networks=_router_probe.parse(listing, options["services"]), address=options["address"])
         if self._enforces(options["policy_files"]):
             node = (task_vars or {})["inventory_hostname"]
             return {**result, "failed": True, "msg": unset_problem([node], "its egress filter is in enforce mode")}

@@ -11,6 +11,7 @@ version_added: 0.8.0
 short_description: (internal) Check a node's firewall before it changes
 description:
   - Tests whether the user's rules in C(FORWARD) would block the clients, and finds the files of optional features.
+  - Also reads the networks in which the test clients of C(evernat trace) have been.
   - Fails if the run would remove an enforcing egress filter without being asked to.
   - The role C(evernat.aws.router) runs it. Check mode skips the test, because it needs temporary rules.
   - PRIVATE to the collection. It may change in any release.
@@ -36,6 +37,19 @@ options:
     type: list
     elements: str
     required: true
+  list_clients:
+    description: A shell command that prints the networks of the node's test clients, and then its client networks.
+    type: str
+    required: true
+  services:
+    description: The value of C(router_services).
+    type: list
+    elements: dict
+    default: []
+  address:
+    description: The node's own address. It is returned, so that the node's peers can recognize its result.
+    type: str
+    default: ""
   policy_files:
     description:
       - The files with the egress filter's policy, if C(router_egress) is unset. The task fails if one has enforce mode.
@@ -50,6 +64,7 @@ EXAMPLES = r"""
     argv: [/usr/bin/python3, -I, "-", /usr/local/bin/evernat, /usr/local/sbin/evernat-router]
     stdin: "{{ lookup('ansible.builtin.file', 'check_forward.py') }}"
     find: [/etc/evernat/egress.json]
+    list_clients: /usr/local/sbin/evernat-router clients
 """
 
 RETURN = r"""

@@ -35,7 +35,6 @@ def plan(settings: Settings) -> dict[str, Any]:
     """Return the data for the role's templates. A floating ENI counts as a single service for all clients.
 
     firewall, services   the firewall backend, and the services that need rules
-    listed               the services as configured, without the transit addresses of NAT64
     assigned             the services without their shared clients (see _router_clients.py); empty with a floating ENI
     shared               the shared clients as `client_cidrs`, and the NAT `address` that they normally use
     translations         each client CIDR with the addresses that conntrack may record for it. The first match applies
@@ -63,15 +62,14 @@ def plan(settings: Settings) -> dict[str, Any]:
         "detour_net": DETOUR_IP_PREFIX,
     }
     services = settings["services"] or [{"client_cidrs": settings["client_cidrs"], "address": settings["eni_ip"]}]
-    listed, clients = services, settings["client_cidrs"]
+    clients = settings["client_cidrs"]
     if settings.get("nat64"):
-        services, clients = [*map(nat64.with_transit, listed)], nat64.without_transit(clients)
+        services, clients = [*map(nat64.with_transit, services)], nat64.without_transit(clients)
     assigned, shared = assign(services, clients) if has_tunnel else ([], [])
     routing = {
         # Only nftables can rewrite addresses statelessly, outside connection tracking.
         "firewall": "nftables" if has_tunnel else settings["firewall"],
         "services": services,
-        "listed": listed,
         "assigned": assigned,
         "shared": {"client_cidrs": shared, "address": settings["eni_ip"]},
         "translations": _translations(assigned, shared)
@@ -97,7 +95,7 @@ def plan(settings: Settings) -> dict[str, Any]:
 
 
 def _nat64(settings: Settings, services: Sequence[Settings], node_ids: Mapping[str, int]) -> dict[str, Any]:
-    """Return `listed`, `assigned`, `shared`, `neighbours` and `translations` as in `plan`, but for the IPv6 clients.
+    """Return `assigned`, `shared`, `neighbours` and `translations` as in `plan`, but for the IPv6 clients.
 
     A floating ENI is an assigned service here. A service's `pool` has the transit addresses of clients without a group.
     """
@@ -115,7 +113,6 @@ def _nat64(settings: Settings, services: Sequence[Settings], node_ids: Mapping[s
     assigned, shared = assign(listed, clients)
     neighbours = _neighbours({**settings, "services": assigned}, node_ids) if settings["services"] else []
     return {
-        "listed": listed,
         "assigned": assigned,
         "shared": {"client_cidrs": shared, "address": settings["eni_ip"]},
         "neighbours": [{**each, "gateway": f"{TUNNEL_IPV6_PREFIX}{node_ids[each['address']]}"} for each in neighbours],

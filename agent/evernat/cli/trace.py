@@ -54,6 +54,7 @@ FIX_IN_CHAIN = (
     "remove or narrow the rule or policy that drops them, on every node; "
     "it may come from firewalld, ufw, a hardened image or an agent"
 )
+FIX_IN_ALLOW_LIST = "if it ends an allow list, admit the test client {0} instead"
 FIX_IN_AWS = "check the network ACL of this node's subnet, its route to the internet gateway and the Elastic IP"
 
 
@@ -193,7 +194,7 @@ def find(settings: Settings, url: str = "", ipv6_client: str = "") -> Blocker | 
     if stage == syn_probe.UNTRANSLATED:
         return Blocker("client packets leave this node without source NAT, so replies cannot return", FIX_ON_NODE)
     stage = syn_probe.NOT_FORWARDED if stage == syn_probe.REJECTED else stage
-    return _explain_nat64(stage) if ipv6_client else _explain(stage, settings.link_config(), client, address)
+    return _explain_nat64(stage, client) if ipv6_client else _explain(stage, settings.link_config(), client, address)
 
 
 def _probe(mac: str, client: str, servers: Sequence[Server], may_fall_back: bool) -> tuple[str, Server]:
@@ -262,20 +263,20 @@ def _explain(stage: str, config: LinkConfig, client: str, server: str) -> Blocke
     chains = foreign_rules.blocking_chains(NETFILTER_HOOKS)
     if not chains:
         return Blocker(f"{what}: this node drops them", FIX_ON_NODE)
-    return _in_chains(what, chains)
+    return _in_chains(what, chains, client)
 
 
-def _in_chains(what: str, chains: Sequence[str]) -> Blocker:
+def _in_chains(what: str, chains: Sequence[str], client: str) -> Blocker:
     named = " or ".join(f"'{chain}'" for chain in chains)
-    return Blocker(f"{what}: the chain {named} drops them", FIX_IN_CHAIN)
+    return Blocker(f"{what}: the chain {named} drops them", f"{FIX_IN_CHAIN}; {FIX_IN_ALLOW_LIST.format(client)}")
 
 
-def _explain_nat64(stage: str) -> Blocker:
+def _explain_nat64(stage: str, client: str) -> Blocker:
     what = "NAT64 connections do not leave this node" if stage == syn_probe.NOT_FORWARDED else "NAT64 replies are lost"
     if problem := translator.probe(TRANSLATOR_SECONDS):
         return Blocker(f"{what}: {problem}", fix_phrases.RESTORE_NAT64)
     if chains := foreign_rules.blocking_chains(NETFILTER_HOOKS, foreign_rules.IPV4_AND_IPV6):
-        return _in_chains(what, chains)
+        return _in_chains(what, chains, client)
     remedy = f"run evernat-router apply, and let your own firewall forward IPv6 and IPv4 through {translator.DEVICE}"
     return Blocker(f"{what}: a route or a firewall rule on this node drops them", remedy)
 

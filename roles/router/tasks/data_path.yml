@@ -103,6 +103,8 @@
         content: "{{ lookup('ansible.builtin.template', 'other_rules.service.conf.j2', template_vars={'item': 'netfilter-persistent'}) }}"
     # The nodes compare this file's content and modification time to detect one with outdated settings.
     __router_digests:
+      - path: "{{ __router_probe_record }}"
+        content: "{{ __router_probe.record | to_json(sort_keys=true) }}\n"
       - path: /etc/evernat/digests
         content: "{% for address, digest in __router_plan.digests | dictsort %}{{ [digest, address] | select | join(' ') }}\n{% endfor %}"
     __router_replication:

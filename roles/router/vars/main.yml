@@ -95,6 +95,16 @@ __router_sync_entries: "{{ __router_conntrack.nf_conntrack_max | int * 2 }}"
 # conntrackd commits 8,192 buckets per step. After a commit of a single step, it ignores all further commits and flushes.
 __router_sync_hash: "{{ [(__router_conntrack.nf_conntrack_max | int / 4) | int, 16384] | max }}"
 __router_sync_burst: "{{ [[__router_conntrack.nf_conntrack_max | int * 64, 8388608] | max, 67108864] | min }}"
+# The client networks, in the order that keeps the test clients at their addresses (plugins/plugin_utils/_router_probe.py).
+# A new instance gets the record from its peers. With Terraform it runs alone, so the rollout passes the records from the bucket.
+__router_probe_record: /etc/evernat/test-networks.json
+__router_stored_records: []
+__router_peer_records: >-
+  {{ ansible_play_hosts | map('extract', hostvars, '__router_forward') | select('defined') | selectattr('address', 'defined')
+     | selectattr('address', 'in', __router_wanted.hosts or [__router_wanted.sync_peer]) | map(attribute='test_networks') | list }}
+__router_probe: >-
+  {{ __router_wanted | evernat.aws.router_probe([__router_forward.test_networks] + __router_peer_records + __router_stored_records
+                                                if __router_forward.test_networks is defined else []) }}
 # Whether Terraform's hand_over is set. Its rollout passes the value, for tasks/check_forward.yml.
 __router_hands_over: false
 # Whether an enforcing egress filter stops the run. Terraform's plan has already shown that the variable is gone.

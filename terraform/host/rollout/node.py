@@ -17,7 +17,7 @@ from bucket import metadata, unpack
 
 from evernat.pacemaker.commands import CRM_MON_COMMAND
 from evernat.replication import markers
-from rollout import bans, clients, launch
+from rollout import bans, clients, launch, probe_records
 from rollout.commands import CommandError, output_of, run
 from rollout.model import Json, Layout, Report, Target, dump, load, short_hash
 from rollout.store import Store
@@ -158,12 +158,14 @@ class Node:
     def configure(self, target: Target, *options: str) -> None:
         """Run the playbook on this instance alone, with the roles that belong to the target."""
         secrets = {name: target.variables[name] for name in SECRET_VARIABLES if name in target.variables}
+        hosts = [node["name"] for node in target.variables["cluster_nodes"]]
         extra = {
             **mark_unsafe(secrets),
             **LOCAL_CONNECTION_VARS,
             "cluster_authkey": self._store.authkey(),
             "__cluster_waits": False,
             "__router_hands_over": target.config.hand_over,
+            "__router_stored_records": mark_unsafe(probe_records.load(self._store, self._host, hosts)),
         }
         # Apart from the inventory, because Ansible quotes the lines around a value that it rejects.
         write_atomically(STATE_DIR / "extra.json", json.dumps(extra, indent=2).encode())
@@ -181,6 +183,7 @@ class Node:
                 "ANSIBLE_PIPELINING": "1",
             },
         )  # fmt: skip
+        probe_records.save(self._store, self._host)
 
     def _collection(self, version: str) -> Path:
         path = STATE_DIR / "collections" / short_hash(version.encode())

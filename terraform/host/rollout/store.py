@@ -21,6 +21,7 @@ LOCK_TTL_SECONDS = 1800.0  # the lock expires, so that an instance that dies wit
 AUTHKEY_OBJECT = "hosts/authkey"  # Corosync's authentication key
 LOCK_OBJECT = "hosts/turn"  # the lock that lets one instance at a time apply a change or replace itself
 LAST_GOOD_OBJECT = "hosts/last-good.json"  # the last configuration that all instances have applied
+TEST_NETWORKS_OBJECT = "hosts/test-networks/{0}.json"
 FAILURE_OBJECT = "hosts/failed.json"  # the last revision that an instance could not apply
 
 
@@ -83,6 +84,14 @@ class Store:
         # `failed` and `output` exist only after a failure.
         fields = {name: value for name, value in vars(report).items() if value or name not in ("failed", "output")}
         self.bucket.put(f"hosts/{self._host}.json", json.dumps(fields, indent=2).encode())
+
+    def test_networks(self, host: str) -> bytes:
+        """Return a node's record of its test clients (_router_probe.py), which outlasts its instance, or b""."""
+        return self._body(TEST_NETWORKS_OBJECT.format(host))
+
+    @calling("S3")
+    def save_test_networks(self, record: bytes) -> None:
+        self.bucket.put(TEST_NETWORKS_OBJECT.format(self._host), record)
 
     def last_good(self) -> LastGood:
         return load(LastGood, self._body(LAST_GOOD_OBJECT))

@@ -135,7 +135,7 @@ class Cluster(ABC):
         return list(dict.fromkeys([*networks, *self.wanted["shared_client_cidrs"]]))
 
     def _led_by_subnet(self, networks: Iterable[str]) -> list[str]:
-        """Put a routed subnet first, because `evernat trace` simulates a client of the first network."""
+        """Put a routed subnet first, because a new cluster's test client is in the first network."""
         routed = sorted(self.cidrs_using(self.auto_client_tables), key=IPv4Network)
         return list(dict.fromkeys([*routed[:1], *networks]))
 
