@@ -12,21 +12,25 @@ from __future__ import annotations
 
 import argparse
 import json
+import re
 import subprocess
 import sys
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
+from email.utils import parsedate_to_datetime
 from typing import Any
 
 OK, WARNING, CRITICAL, UNKNOWN = range(4)
 LEVELS = {"warning": WARNING, "critical": CRITICAL}
 AWS_SECONDS = 60
+MAX_AHEAD_SECONDS = 60  # by which a report may seem to be from the future
+DATE_HEADER_PATTERN = re.compile(r"Response headers: .*'date': '([^']+ GMT)'", re.IGNORECASE)
 Json = dict[str, Any]
 
 
 class ReadError(Exception):
-    """The bucket cannot be read. The message is for the user."""
+    """The status cannot be determined. The message is for the user."""
 
 
 def read(bucket: str, key: str) -> Json:
@@ -41,6 +45,20 @@ def read(bucket: str, key: str) -> Json:
         raise ReadError("The command aws is missing. Install the AWS CLI.") from error
     except (subprocess.TimeoutExpired, ValueError, TypeError) as error:
         raise ReadError(f"s3://{bucket}/{key} cannot be read: {error}") from error
+
+
+def current_time(bucket: str) -> float:
+    """Return the time according to S3, which accepts a local clock that is 15 minutes off.
+
+    The CLI shows the header of the response only in its debug log. That log has secrets, so it is never printed.
+    """
+    command = ["aws", "s3", "cp", f"s3://{bucket}/members.json", "-", "--debug"]
+    try:
+        log = subprocess.run(command, capture_output=True, text=True, timeout=AWS_SECONDS, check=False).stderr
+    except subprocess.TimeoutExpired as error:
+        raise ReadError(f"s3://{bucket}/members.json cannot be read: {error}") from error
+    dates = DATE_HEADER_PATTERN.findall(log)
+    return parsedate_to_datetime(dates[-1]).timestamp() if dates else time.time()
 
 
 def summarize(name: str, report: Json, now: float) -> Json:
@@ -75,6 +93,15 @@ def summarize_all(reports: Mapping[str, Json], now: float) -> list[Json]:
     return [
         summarize(name, {**each, "expires": 0} if is_offline(name) else each, now) for name, each in reports.items()
     ]
+
+
+def check_clock(instances: Sequence[Json]) -> None:
+    for each in instances:
+        if (each["age"] or 0) < -MAX_AHEAD_SECONDS:
+            raise ReadError(
+                f"The report of {each['name']} is dated {-each['age']} s in the future, so its age is unknown. Set this"
+                " computer's clock. If that is right, check the instance's clock."
+            )
 
 
 def exit_code(instances: Sequence[Json]) -> int:
@@ -118,7 +145,9 @@ def main() -> int:
         names = read(bucket, "members.json").get("names")
         if not names:
             raise ReadError(f"{bucket!r} is not the bucket of a cluster. Pass the module's output bucket.")
-        instances = summarize_all({name: read(bucket, f"hosts/{name}.json") for name in names}, time.time())
+        reports = {name: read(bucket, f"hosts/{name}.json") for name in names}
+        instances = summarize_all(reports, current_time(bucket))
+        check_clock(instances)
     except ReadError as error:
         print(error, file=sys.stderr)
         return UNKNOWN

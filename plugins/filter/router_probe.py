@@ -17,7 +17,7 @@ version_added: 0.9.0
 author:
   - evernat.aws contributors (!UNKNOWN)
 description:
-  - The test client of C(evernat trace) is in the first network of an egress IP, and must stay there when networks are added.
+  - The test client of C(evernat trace) is in the first network of an egress IP. It must stay there.
   - PRIVATE to the collection. It may change in any release.
 positional: records
 options:

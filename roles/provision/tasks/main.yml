@@ -15,6 +15,7 @@
   when: __provision_result is changed and not ansible_check_mode
   failed_when: false
   delegate_to: "{{ item }}"
+  environment: "{{ __provision_no_credentials }}"
   vars:
     ansible_connection: "{{ __provision_node_connection }}"
     ansible_become: false

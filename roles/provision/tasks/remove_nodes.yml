@@ -15,6 +15,7 @@
   become: true
   become_user: root
   become_method: ansible.builtin.sudo
+  environment: "{{ __provision_no_credentials }}"
   # Override the play's connection variables, which are for the control node.
   vars:
     ansible_connection: ssh

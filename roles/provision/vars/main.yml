@@ -22,7 +22,15 @@ __provision_configured_nodes: >-
 __provision_first_node: "{{ groups.evernat_hosts | default([]) | first | default(inventory_hostname) }}"
 __provision_node_connection: "{{ hostvars[__provision_first_node].ansible_connection | default('ssh') }}"
 __provision_node_python: "{{ hostvars[__provision_first_node].ansible_python_interpreter | default('/usr/bin/python3') }}"
+# Every name under which amazon.aws or botocore takes a credential, or once did. sudo would log it on the node.
 __provision_no_credentials:
+  AWS_ACCESS_KEY: ""
   AWS_ACCESS_KEY_ID: ""
+  AWS_CONTAINER_AUTHORIZATION_TOKEN: ""
   AWS_SECRET_ACCESS_KEY: ""
+  AWS_SECRET_KEY: ""
+  AWS_SECURITY_TOKEN: ""
   AWS_SESSION_TOKEN: ""
+  EC2_ACCESS_KEY: ""
+  EC2_SECRET_KEY: ""
+  EC2_SECURITY_TOKEN: ""

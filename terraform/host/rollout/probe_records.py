@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Carry the addresses of the test clients over to a new instance. plugin_utils/_router_probe.py explains the records."""
+"""Carry the test clients' addresses over to a new instance. plugin_utils/_router_probe.py explains the records."""
 
 from __future__ import annotations
 

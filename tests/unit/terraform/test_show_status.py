@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import email.utils
 import json
 import subprocess
 import sys
@@ -54,3 +55,17 @@ def test_a_problem_is_shown_once_and_sets_the_exit_code(show):
         2,
         ["a  i-1  active", "b  i-1  active", "critical: no route?[2J"],
     )
+
+
+def test_a_late_local_clock_does_not_make_a_dead_instance_look_healthy(show, tmp_path):
+    """The clock is 14 minutes late. The instances have stopped reporting 8 and 16 minutes ago."""
+    late = 14 * 60
+    dead = {"members": {"names": ["a", "b"]}, "a": report("active", 480 - late), "b": report("standby", 960 - late)}
+    code, [message] = show(**dead)
+    assert (code, message.startswith("The report of a is dated")) == (3, True)
+
+    date = email.utils.formatdate(time.time() + late, usegmt=True)
+    log = f"botocore.parsers - DEBUG - Response headers: {{'x-amz-id-2': 'SECRET', 'Date': '{date}'}}"
+    (tmp_path / "aws").write_text(f'{AWS}[ "$5" != --debug ] || echo "{log}" >&2\n')
+    assert show(**dead) == (2, ["a  i-1  STALE", "b  i-1  STALE"])
+    assert show(a=report("active", 10 - late)) == (1, ["a  i-1  active", "b  i-1  STALE"])
