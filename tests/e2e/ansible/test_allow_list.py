@@ -57,7 +57,7 @@ def test_a_lower_subnet_leaves_the_cluster_healthy(pair: PairUnderTest) -> None:
 
 
 def test_a_node_without_a_record_takes_its_peers(pair: PairUnderTest) -> None:
-    pair.run(pair.standby(), "sh", "-ec", FORGET)
+    pair.run(pair.standby, "sh", "-ec", FORGET)
     pair.playbook("site")
     assert first_networks(pair) == ["10.0.2.0/24"] * 2
 
@@ -69,10 +69,10 @@ def test_after_its_network_is_removed_the_message_names_the_new_test_client(pair
     assert (refused.rc != 0, address) == (True, "10.0.0.129")
     for host in pair.lab.pair():
         pair.run(host, "sh", "-ec", f"iptables -I FORWARD -s {address} -j ACCEPT; evernat-router apply")
-    assert "reaches the internet" in pair.run(pair.holder(), "evernat", "trace")
+    assert "reaches the internet" in pair.run(pair.holder, "evernat", "trace")
 
 
 def test_a_rule_that_blocks_all_clients_is_found(pair: PairUnderTest) -> None:
-    holder = pair.holder()
+    holder = pair.holder
     pair.run(holder, "sh", "-ec", "iptables -I FORWARD -j REJECT; evernat-router apply")
     assert "the chain 'ip filter FORWARD' drops them" in pair.run(holder, "evernat", "trace", check=False)
