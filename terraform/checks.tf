@@ -108,7 +108,7 @@ resource "terraform_data" "inputs" {
     }
     precondition {
       condition     = var.hand_over || local.egress_mode != "enforce" || length(local.unaccepted_routes) == 0
-      error_message = "${local.unaccepted_routes_text} If Terraform manages the route, this error also stops the plan that deletes it: remove it from your configuration, and first run `terraform apply -target=ADDRESS` with the address of that route."
+      error_message = "${local.unaccepted_routes_text} ${local.managed_route_advice}"
     }
     precondition {
       condition     = var.hand_over || local.cloud_init_problem == ""

@@ -19,6 +19,13 @@ locals {
     local.has_floating_eni ? {} : { Tunnel = { protocol = "udp", from = 4789, to = 4789 } },
   )
 
+  # Karpenter gives its nodes every group that has this tag with the name of their EKS cluster, and the group "nat" is open
+  # to the internet. A resource can override the provider's default_tags but not omit them. No EKS cluster's name has a colon.
+  security_group_tags = merge(
+    local.tags,
+    { for key in keys(local.instance_tags) : key => "evernat:excluded" if key == "karpenter.sh/discovery" },
+  )
+
   # listed_clients are the caller's client_cidrs. With a floating ENI they replace the VPC's CIDRs. Otherwise they add to them.
   vpc_cidrs         = [for block in data.aws_vpc.this.cidr_block_associations : block.cidr_block if block.state == "associated"]
   listed_clients    = flatten([for name in keys(local.interfaces) : local.cidrs["of ${name}"]])
@@ -39,7 +46,7 @@ resource "aws_security_group" "hosts" {
   name_prefix = "${var.name}-hosts-"
   description = "Hosts of ${var.name}"
   vpc_id      = local.location.vpc_id
-  tags        = merge(local.tags, { Name = "${var.name}-hosts" })
+  tags        = merge(local.security_group_tags, { Name = "${var.name}-hosts" })
 
   # On destroy, this releases the egress IPs last. EC2 can refuse a release just after the deletion of the address's ENI.
   depends_on = [aws_eip.nat]
@@ -91,7 +98,7 @@ resource "aws_security_group" "nat" { # RulesPerSecurityGroupLimitExceeded? Merg
   name_prefix = "${var.name}-"
   description = "Clients of ${var.name}"
   vpc_id      = local.location.vpc_id
-  tags        = merge(local.tags, { Name = var.name })
+  tags        = merge(local.security_group_tags, { Name = var.name })
 
   ingress {
     description = "Clients"

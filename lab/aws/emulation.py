@@ -53,6 +53,7 @@ def prepare() -> None:
         ipv6_blocks,
         launch_templates,
         lifecycle_api,
+        metadata_tags,
         nat_gateways,
         network,
         placement,
@@ -65,7 +66,7 @@ def prepare() -> None:
     parts = (
         filters, zones, addresses, interfaces, instances, nat_gateways, balancers, routes, network, images, guards,
         launch_templates, autoscaling, lifecycle_api, s3, bucket_lifecycle, volumes, encryption, iam_limits,
-        placement, cpu_credits, ipv6_blocks, ipv6_addresses,
+        placement, cpu_credits, metadata_tags, ipv6_blocks, ipv6_addresses,
     )  # fmt: skip
     for part in parts:
         part.apply()

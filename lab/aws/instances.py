@@ -19,7 +19,7 @@ from moto.ec2.responses.general import General
 from moto.ec2.responses.instances import InstanceResponse
 from moto.iam.exceptions import NotFoundException
 
-from lab.aws import cpu_credits, guards, images, interfaces, ipv6_addresses, placement, snapshot, spot
+from lab.aws import cpu_credits, guards, images, interfaces, ipv6_addresses, metadata_tags, placement, snapshot, spot
 from lab.aws.errors import refusal
 from lab.aws.patching import replace
 from lab.aws.world import world
@@ -56,6 +56,7 @@ def respond_run(self: Any) -> ActionResult:
     profile = _profile(self.current_account, self.partition, get)
     group = placement.find(backend, get("Placement.GroupName")) if get("Placement.GroupName") else None
     credit_option = cpu_credits.of_launch(get)
+    tags_option = metadata_tags.of_launch(get)
     self.error_on_dryrun()
     tokens = backend.__dict__.setdefault("launch_tokens", {})
     token, asked = get("ClientToken"), {key: value for key, value in self.data.items() if key != "DryRun"}
@@ -72,6 +73,7 @@ def respond_run(self: Any) -> ActionResult:
     reservation = _launch(self, count, profile)
     for instance in reservation.instances:
         instance.placement.group_name, instance.cpu_credits = group.name if group else "", credit_option
+        instance.metadata_options.instance_metadata_tags = tags_option
     if token:
         tokens[token] = (asked, reservation)
     return ActionResult(reservation)
@@ -459,7 +461,9 @@ def respond_metadata_options(self: Any) -> ActionResult:
     """Options that a call does not name stay as they are."""
     self.error_on_dryrun()
     get = self._get_param
-    options = self.ec2_backend.get_instance(get("InstanceId")).metadata_options
+    instance = self.ec2_backend.get_instance(get("InstanceId"))
+    metadata_tags.check_keys(get("InstanceMetadataTags"), (tag["key"] for tag in instance.get_tags()))
+    options = instance.metadata_options
     for attribute, value in (
         ("http_tokens", get("HttpTokens")),
         ("http_put_response_hop_limit", get("HttpPutResponseHopLimit")),

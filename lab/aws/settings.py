@@ -51,6 +51,7 @@ class AwsSettings:
     no_spot: Sequence[str] = ()  # instance types of which EC2 has some left, but none as spot instances
     racks: int = 7  # with free capacity in each AZ: a spread placement group needs one for each instance
     default_cpu_credits: str = "unlimited"  # the account's default for T3 and later types; or "standard"
+    default_metadata_tags: str = "disabled"  # the account's default for tags in the instance metadata; or "enabled"
     release_lag: float = 0.0  # for so long after its ENI was deleted, an Elastic IP cannot be released
     placement_group_lag: float = 0.0  # for so long after the first attempt, an empty group cannot be deleted
     versioning_lag: float = (

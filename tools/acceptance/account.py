@@ -22,6 +22,9 @@ Json = dict[str, Any]
 T = TypeVar("T")
 
 RUN_TAG = "evernat-acceptance"
+KARPENTER_TAG = "karpenter.sh/discovery"  # Karpenter gives its nodes each security group that names their cluster in it
+# With tags in the instance metadata, which may be the account's default, EC2 refuses keys such as "Cost Center".
+METADATA_OPTIONS = {"HttpTokens": "required", "InstanceMetadataTags": "disabled"}
 RUN_NAME = re.compile(r"nat-test-[0-9a-f]{8}")  # the documented IAM policies cover names that begin with nat-
 SERVICES = ("autoscaling", "cloudformation", "cloudwatch", "ec2", "iam", "s3", "sts")
 AWS_DOMAINS = (".amazonaws.com", ".amazonaws.com.cn", ".amazonaws.eu", ".api.aws")
@@ -85,14 +88,16 @@ class Account:
             return False
         return True
 
-    def tag_list(self, name: str) -> list[Json]:
+    def tag_list(self, name: str, kind: str = "") -> list[Json]:
         """Return the tags of a new resource of the run, or the question, that has this name."""
         tags = {**self.tags, RUN_TAG: name, "Name": name}
+        if kind == "security-group" and KARPENTER_TAG in tags:
+            tags[KARPENTER_TAG] = "evernat:excluded"
         return [{"Key": key, "Value": value} for key, value in tags.items()]
 
     def tagged(self, name: str, *kinds: str) -> Json:
         """Return the parameter that tags new EC2 resources in the call that creates them, so that a kill leaks none."""
-        return {"TagSpecifications": [{"ResourceType": kind, "Tags": self.tag_list(name)} for kind in kinds]}
+        return {"TagSpecifications": [{"ResourceType": kind, "Tags": self.tag_list(name, kind)} for kind in kinds]}
 
     def secrets(self) -> list[str]:
         credentials = self._session.get_credentials().get_frozen_credentials()

@@ -11,7 +11,7 @@ from typing import Any
 
 from botocore.exceptions import ClientError
 
-from tools.acceptance.account import DENIED_CODES, Account, Failure, Json, TimedOut, code_of, filters
+from tools.acceptance.account import DENIED_CODES, METADATA_OPTIONS, Account, Failure, Json, TimedOut, code_of, filters
 from tools.acceptance.network import SECOND_TYPE, SMALLEST_TYPE, Network
 
 SUCCESS = "success"
@@ -91,7 +91,7 @@ class Probe:
             "ImageId": self.network.image,
             "InstanceType": SMALLEST_TYPE,
             "NetworkInterfaces": [{"DeviceIndex": 0, "NetworkInterfaceId": eni}],
-            "MetadataOptions": {"HttpTokens": "required"},
+            "MetadataOptions": METADATA_OPTIONS,
             **self.tagged("instance", "volume"),
         }
 

@@ -11,7 +11,7 @@ import shlex
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from tools.acceptance.account import Account, Failure, Json, TimedOut
+from tools.acceptance.account import METADATA_OPTIONS, Account, Failure, Json, TimedOut
 from tools.acceptance.network import PUBLIC_CIDR, SMALLEST_TYPE, Network, node_addresses
 from tools.acceptance.workspace import Workspace
 
@@ -92,7 +92,7 @@ def launch(account: Account, workspace: Workspace, network: Network, name: str) 
     [instance] = account.once_visible(
         ec2.run_instances, ImageId=network.image, InstanceType=SMALLEST_TYPE, MinCount=1, MaxCount=1,
         SubnetId=network.private_subnet, SecurityGroupIds=[group], UserData=USER_DATA,
-        InstanceInitiatedShutdownBehavior="terminate", MetadataOptions={"HttpTokens": "required"},
+        InstanceInitiatedShutdownBehavior="terminate", MetadataOptions=METADATA_OPTIONS,
         **account.tagged(name, "instance", "volume"),
     )["Instances"]  # fmt: skip
     return WebClient(account, workspace, network, instance["PrivateIpAddress"])

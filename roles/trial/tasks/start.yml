@@ -23,7 +23,7 @@
       - proto: tcp
         ports: ["{{ __trial_record_port }}"]
         cidr_ip: "{{ __trial_found.hosts | map(attribute='private_ip') | map('regex_replace', '$', '/32') | list }}"
-    tags: "{{ __trial_tags }}"
+    tags: "{{ __trial_group_tags }}"
   register: __trial_group
   # The module fails if its first read of the new group is stale.
   until: __trial_group is succeeded
@@ -40,6 +40,7 @@
     state: running
     image_id: "{{ __trial_image_id }}"
     instance_type: "{{ __trial_type }}"
+    cpu_credit_specification: "{{ 'unlimited' if __trial_is_burstable else omit }}"
     instance_initiated_shutdown_behavior: terminate
     user_data: "{{ lookup('ansible.builtin.template', 'server.sh.j2') }}"
     vpc_subnet_id: "{{ __trial_instances.instances[0].subnet_id }}"
@@ -49,7 +50,7 @@
         device_index: 0
         subnet_id: "{{ __trial_instances.instances[0].subnet_id }}"
         groups: ["{{ __trial_group.group_id }}"]
-    metadata_options: {http_tokens: required}
+    metadata_options: {http_tokens: required}  # the module also disables the metadata tags, so every tag key works
     tags: "{{ __trial_tags }}"
     wait: true
     wait_timeout: "{{ __trial_wanted.timeout }}"

@@ -11,6 +11,7 @@
     state: running
     image_id: "{{ __trial_image_id }}"
     instance_type: "{{ __trial_type }}"
+    cpu_credit_specification: "{{ 'unlimited' if __trial_is_burstable else omit }}"
     instance_initiated_shutdown_behavior: terminate
     user_data: "{{ lookup('ansible.builtin.template', 'client.sh.j2') }}"
     vpc_subnet_id: "{{ item.subnet_id }}"
@@ -20,7 +21,7 @@
         device_index: 0
         subnet_id: "{{ item.subnet_id }}"
         groups: ["{{ __trial_group.group_id }}"]
-    metadata_options: {http_tokens: required}
+    metadata_options: {http_tokens: required}  # the module also disables the metadata tags, so every tag key works
     tags: "{{ __trial_tags }}"
     wait: true
     wait_timeout: "{{ __trial_wanted.timeout }}"

@@ -12,8 +12,8 @@ import pytest
 from lab.aws.settings import DEBIAN_13_AMI, OPERATOR_ACCESS_KEY, OPERATOR_SECRET_KEY
 from tests.support.acceptance import add_load_balancer, policies, role_credentials
 from tests.support.emulator.acceptance_account import acceptance_account
-from tools.acceptance import cleanup, network, questions
-from tools.acceptance.account import RUN_TAG, Account
+from tools.acceptance import cleanup, network, questions, web_client
+from tools.acceptance.account import RUN_TAG, Account, tags_of
 
 SSH, NAME = ("--ssh-from", "192.0.2.50"), "nat-test-0123abcd"
 
@@ -120,6 +120,15 @@ def test_required_tags_are_an_obstacle_until_they_are_passed(account):
     assert len(instances) >= 5
     assert all({"Key": "CostCenter", "Value": "0123"} in each["Tags"] for each in instances)
     assert f"Nothing of {account.user.cleanup_arguments()[1]} is left" in account.user.output.splitlines()[-1]
+
+
+def test_special_tags_neither_stop_the_client_nor_hand_its_group_to_karpenter(account, own):
+    account.aws.settings.default_metadata_tags = "enabled"
+    own.tags = {"karpenter.sh/discovery": "shop", "Team": "a"}
+    web_client.launch(own, None, network.create(own, NAME), NAME)
+    [instance] = own.instances(tag_key="Team")
+    [group] = own.ec2.describe_security_groups(Filters=[{"Name": "tag-key", "Values": ["Team"]}])["SecurityGroups"]
+    assert [tags_of(each)["karpenter.sh/discovery"] for each in (instance, group)] == ["shop", "evernat:excluded"]
 
 
 def test_the_cleanup_command_explains_an_ended_session(account):

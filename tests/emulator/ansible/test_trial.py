@@ -9,11 +9,13 @@ import sys
 from pathlib import Path
 
 import pytest
+from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import instances_in, tags_of
 
 from lab.aws.settings import DEBIAN_12_AMI, DEBIAN_13_AMI
 from tests.support.emulator.emulated_site import Site
 
 pytestmark = pytest.mark.slow
+DISCOVERY = "karpenter.sh/discovery"
 
 
 def test_ec2_answers_what_a_trial_asks(site: Site) -> None:
@@ -61,6 +63,37 @@ def test_client_and_server_are_no_copies_of_a_host(site: Site) -> None:
     image = ec2.create_image(InstanceId=host, Name="nat-a 1", NoReboot=True, TagSpecifications=tags)["ImageId"]
     ec2.get_waiter("image_available").wait(ImageIds=[image])
     assert chosen_for(site, image) == DEBIAN_13_AMI
+
+
+@pytest.mark.parametrize(
+    ("node_type", "tags", "of_group", "credit_option"),
+    [
+        ("t8i.small", {DISCOVERY: "shop", "Cost Center": "7"}, {DISCOVERY: "evernat:excluded"}, "unlimited"),
+        ("c6a.large", {"Team": "a", "Stage": "b"}, {}, "standard"),
+    ],
+    ids=["special", "plain"],
+)
+def test_the_launches_depend_on_no_default_and_karpenter_finds_no_group(
+    site: Site,
+    monkeypatch: pytest.MonkeyPatch,
+    node_type: str,
+    tags: dict[str, str],
+    of_group: dict[str, str],
+    credit_option: str,
+) -> None:
+    monkeypatch.setattr(site.aws.settings, "default_metadata_tags", "enabled")
+    monkeypatch.setattr(site.aws.settings, "default_cpu_credits", "standard")
+    place = {"vpc_id": site.account.vpc_id, "subnet_id": site.account.public_subnet_id}
+    cluster = node_type.replace(".", "-")  # the cases share an account
+    variables = {"cluster": cluster, "node_type": node_type, "user_tags": tags, "image_id": DEBIAN_13_AMI, **place}
+    site.play(str(Path(__file__).parent / "trial_launch.yml"), "-e", json.dumps(variables))
+    of_trial = [{"Name": "tag:evernat:trial", "Values": [cluster]}]
+    instances = instances_in(site.ec2.describe_instances(Filters=of_trial))
+    [group] = site.ec2.describe_security_groups(Filters=of_trial)["SecurityGroups"]
+    assert tags_of(group) == {**tags, **of_group, "evernat:trial": cluster}
+    assert [tags.items() <= tags_of(each).items() for each in instances] == [True, True]
+    found = site.ec2.describe_instance_credit_specifications(InstanceIds=[each["InstanceId"] for each in instances])
+    assert [each["CpuCredits"] for each in found["InstanceCreditSpecifications"]] == [credit_option] * 2
 
 
 def chosen_for(site: Site, hosts_image: str) -> str:

@@ -25,6 +25,18 @@ resource "aws_route" "ipv6_default" {{
   egress_only_gateway_id      = "{gateway}"
 }}
 """
+HARMLESS_ROUTES = """
+resource "aws_route" "to_partner" {{
+  route_table_id              = "{table}"
+  destination_ipv6_cidr_block = "2001:db8:5::/48"
+  egress_only_gateway_id      = "{gateway}"
+}}
+resource "aws_route" "of_other_clients" {{
+  route_table_id              = "{other_table}"
+  destination_ipv6_cidr_block = "::/0"
+  egress_only_gateway_id      = "{gateway}"
+}}
+"""
 
 
 @pytest.fixture(params=["terraform", pytest.param("tofu", marks=pytest.mark.slow)])
@@ -40,6 +52,17 @@ def root(installed: None, tmp_path: Path, request: pytest.FixtureRequest) -> Ite
 def ipv6_gateway(root: Deployment, net: Network) -> str:
     made = root.ec2.create_egress_only_internet_gateway(VpcId=net.vpc_id)
     return str(made["EgressOnlyInternetGateway"]["EgressOnlyInternetGatewayId"])
+
+
+def filtered_table_ids(root: Deployment, mark: int) -> set[str]:
+    """Return the values of all filters `route-table-id` since the mark."""
+    return {
+        value
+        for call in root.aws.calls.since(mark)
+        if call.params.get("Filter.1.Name") == "route-table-id"
+        for name, value in call.params.items()
+        if name.startswith("Filter.1.Value.")
+    }
 
 
 def test_the_plan_refuses_each_until_it_is_corrected(root: Deployment) -> None:
@@ -68,7 +91,9 @@ def test_the_plan_refuses_each_until_it_is_corrected(root: Deployment) -> None:
 
     corrected = {"router_egress": {**ENFORCE, "ipv6": "unfiltered"}}
     root.write(nat={"zones": net.zones("ab"), "settings": {**EXPOSED, **corrected}})
+    mark = root.aws.calls.mark()
     assert root.plan().errors == []
+    assert filtered_table_ids(root, mark) == {*net.tables[:2]}
 
 
 @pytest.mark.slow
@@ -94,5 +119,34 @@ def test_the_route_is_deleted_as_advised_and_never_blocks_a_hand_over_or_destroy
     assert root.plan().errors == []
     root.write(nat={**cluster, "settings": EXPOSED})
     assert len(root.plan().errors) == 2
+    root.destroy()
+    assert root.leftovers() == {}
+
+
+@pytest.mark.slow
+def test_an_apply_fails_if_it_creates_such_a_route_itself(root: Deployment) -> None:
+    net = root.create_network()
+    gateway = ipv6_gateway(root, net)
+    default = ROUTE.format(table=net.tables[0], gateway=gateway)
+    wide = ROUTE.format(table=net.tables[1], gateway=gateway).replace("::/0", "2000::/3").replace("default", "wide")
+    harmless = HARMLESS_ROUTES.format(table=net.tables[1], other_table=net.tables[2], gateway=gateway)
+    cluster = {"zones": net.zones("ab"), "settings": {"router_egress": ENFORCE}}
+    root.write(default + wide + harmless, nat=cluster)
+    error = " ".join(root.apply(codes=(1,)).partition("Error:")[2].split())
+    assert f"{net.tables[0]} has a route for ::/0 and {net.tables[1]} has a route for 2000::/3, so" in error
+    assert error.count("a route for") == 2
+    assert "terraform apply -target=ADDRESS" in error
+
+    root.write(harmless, nat=cluster)
+    root.apply("-target=aws_route.ipv6_default", "-target=aws_route.ipv6_wide")
+    assert root.plan(refresh=True).destructive() == set()
+    root.apply()
+
+    for accepted in ({**ENFORCE, "ipv6": "unfiltered"}, {"mode": "monitor"}):
+        root.write(default + harmless, nat={**cluster, "settings": {"router_egress": accepted}})
+        root.apply()
+    root.write(default + wide + harmless, nat={**cluster, "hand_over": True})
+    assert root.plan().errors == []
+    root.write(default + harmless, nat=cluster)
     root.destroy()
     assert root.leftovers() == {}

@@ -203,6 +203,24 @@ def test_metadata_options_not_named_stay(aws: Account) -> None:
     assert (options["HttpTokens"], options["HttpPutResponseHopLimit"]) == ("required", 1)
 
 
+@pytest.mark.parametrize("key", ["Patch Group", "k8s.io/role", "_index"])
+def test_tags_in_the_metadata_restrict_the_keys(aws: Account, key: str) -> None:
+    """Sources: seek-oss/aec 411 for a launch, and aws/aws-cli 8825 for the option. For a new tag: unconfirmed."""
+    tags = [{"Key": key, "Value": "a"}]
+    tagged = {"TagSpecifications": [{"ResourceType": "instance", "Tags": tags}]}
+    enabled = {"InstanceMetadataTags": "enabled"}
+    error = ("InvalidParameterValue", "is not a valid tag key")
+    with refused(*error):
+        aws.launch(MetadataOptions=enabled, **tagged)
+    (instance,) = aws.launch(MetadataOptions=enabled)
+    with refused(*error):
+        aws.ec2.create_tags(Resources=[instance], Tags=tags)
+    aws.ec2.modify_instance_metadata_options(InstanceId=instance, InstanceMetadataTags="disabled")
+    aws.ec2.create_tags(Resources=[instance], Tags=tags)
+    with refused(*error):
+        aws.ec2.modify_instance_metadata_options(InstanceId=instance, **enabled)
+
+
 @pytest.mark.parametrize("attribute", ["DisableApiTermination", "DisableApiStop"])
 def test_termination_is_final_and_can_be_repeated(aws: Account, attribute: str) -> None:
     """TerminateInstances twice: fine. A protected one: OperationNotPermitted. Sources: reference; user guide (stop

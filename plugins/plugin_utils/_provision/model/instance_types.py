@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import re
 
-BURSTABLE_PATTERN = "^t[2-4]"
+BURSTABLE_PATTERN = "^t[2-9]"
 TOO_SMALL_PATTERN = "[.]nano$|^t1[.]"  # less than 1 GiB of memory
 
 

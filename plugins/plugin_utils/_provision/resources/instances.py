@@ -42,6 +42,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources i
     placement_group,
     scaling_groups,
     user_data,
+    user_tags,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources.account import Account
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources.teardown_scope import (
@@ -126,7 +127,7 @@ class Hosts:
             "key_name": self.account.key_name if has_key else None,
             "user_data": user_data.build(self._user_data, self.cluster.has_nat64, host_access.ssh_port(self.cluster)),
             "encrypted_device": image["RootDeviceName"] if wanted["encrypt_volumes"] else None,
-            "metadata_options": camel_dict_to_snake_dict(METADATA_OPTIONS),
+            "metadata_options": camel_dict_to_snake_dict(METADATA_OPTIONS | user_tags.metadata_option(wanted["tags"])),
             "tags": wanted["tags"],
             # The cluster's tag identifies the forwarding ENIs, so the primary ENI must not get it.
             "instance_tags": {PAIR_TAG: self.cluster.name},

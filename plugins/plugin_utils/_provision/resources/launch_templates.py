@@ -27,7 +27,7 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.replacement_info 
     Host,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import instance_types
-from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources import placement_group
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources import placement_group, user_tags
 
 # A launch template is also outdated if one of these was added or removed.
 OPTIONAL_KEYS = {"CreditSpecification", "InstanceMarketOptions", "Placement"}
@@ -90,7 +90,10 @@ def _template_data(wanted: ReplacementSettings, host: Host, interface: AwsObject
         "ImageId": image.get("ImageId", ""),
         "InstanceType": wanted.instance_type,
         "IamInstanceProfile": {"Arn": instance.get("IamInstanceProfile", {}).get("Arn", "")},
-        "MetadataOptions": {key: options[key] for key in METADATA_KEYS if key in options},
+        "MetadataOptions": {
+            **{key: options[key] for key in METADATA_KEYS if key in options},
+            **user_tags.metadata_option(wanted.tags),
+        },
         "NetworkInterfaces": [
             {
                 "DeviceIndex": 0,

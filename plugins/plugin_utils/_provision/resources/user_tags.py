@@ -9,6 +9,7 @@ only at launch, because the operator's policy allows only our keys there. No I/O
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
@@ -23,6 +24,11 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.wordi
 
 AwsObject = Mapping[str, Any]
 OWN_PREFIX = "evernat:"
+KARPENTER_KEY = "karpenter.sh/discovery"
+NO_EKS_CLUSTER = "evernat:excluded"  # no EKS cluster's name has a colon
+# The tag keys that the instance metadata can show.
+METADATA_KEY_PATTERN = re.compile("[0-9a-zA-Z_+=,.@:-]+")
+RESERVED_METADATA_KEYS = (".", "..", "_index")
 
 
 class Resource(NamedTuple):
@@ -44,8 +50,34 @@ def of_user(wanted: Settings) -> dict[str, str]:
     return {str(key): str(value) for key, value in wanted["tags"].items()}
 
 
+def for_security_group(tags: Mapping[str, str]) -> dict[str, str]:
+    """Return the tags with a value that Karpenter does not select. It would give its nodes the open security group."""
+    return {key: NO_EKS_CLUSTER if key == KARPENTER_KEY else value for key, value in tags.items()}
+
+
+def metadata_option(tags: Mapping[str, str]) -> dict[str, str]:
+    """Return the metadata option that an instance needs for these tags.
+
+    If the tags are in the instance metadata, EC2 refuses a key that it cannot show there. Without such a key, the
+    account's default applies, because the user's agents may read the tags.
+    """
+    fit = all(METADATA_KEY_PATTERN.fullmatch(key) and key not in RESERVED_METADATA_KEYS for key in map(str, tags))
+    return {} if fit else {"InstanceMetadataTags": "disabled"}
+
+
 def update_cluster(cluster: Cluster) -> Plan:
-    yield from _update(of_cluster(cluster), of_user(cluster.wanted), "the cluster's")
+    tags = of_user(cluster.wanted)
+    yield from _disable_metadata_tags(cluster, tags)
+    yield from _update(of_cluster(cluster), tags, "the cluster's")
+
+
+def _disable_metadata_tags(cluster: Cluster, tags: Mapping[str, str]) -> Plan:
+    """Remove the tags from the metadata of the existing instances if EC2 would otherwise refuse a key."""
+    option = metadata_option(tags)
+    for name, each in cluster.instances.items():
+        if option and each.get("MetadataOptions", {}).get("InstanceMetadataTags") == "enabled":
+            text = f"disable the tags in the instance metadata of {name}, which cannot show a key of provision_tags"
+            yield Step(text, "ec2", "modify_instance_metadata_options", {"InstanceId": each["InstanceId"], **option})
 
 
 def update_replacement(host: Host, image: AwsObject, tags: Mapping[str, str]) -> Plan:
