@@ -42,6 +42,19 @@ CLUSTER=nat SUBNET=subnet-0123456789abcdef0 UNFILTERED=no # SUBNET is a public s
       *) [[ $FIREWALLS != *"$own"* ]] ;;
     esac
   }
+  is_inspected() { # whether a subnet's traffic passes the Automated Internet Firewall, which is at the internet gateway
+    [[ $INSPECTED == *"[$1]"* && $(firewall_of "$1") =~ ^(vpce-|$) ]]
+  }
+  skips_inspection() { ! is_inspected "$1"; }
+  is_new_detour() { # whether the test $1 holds for SUBNET, but not for the current target of some route
+    local target subnet
+    "$1" "$SUBNET" || return 1
+    for target in $(echo "$ROUTES" | cut -d ' ' -f 3); do
+      subnet=$(echo "$GATEWAY_ROWS" | awk -v gateway="$target" '$1 == gateway {print $2}')
+      if [ -z "$subnet" ] || ! "$1" "$subnet"; then return 0; fi
+    done
+    return 1
+  }
   user_tags() { # the tags of the ENIs, which an organization may require, as JSON objects that each end with a comma
     # Each line has a key and its whole tag. Skip the reserved keys, and print each other tag once.
     enis 'TagSet[].[to_string([Key]), to_string(@)]' |
@@ -74,14 +87,18 @@ CLUSTER=nat SUBNET=subnet-0123456789abcdef0 UNFILTERED=no # SUBNET is a public s
   LOSSES=
   [[ $ENI_ROWS != *evernat:egress* || $ROUTES != *eni-* ]] || LOSSES="the egress filter of $CLUSTER"
   FIREWALLS=$(for subnet in $(echo "$ENI_ROWS" | cut -f 2); do firewall_of "$subnet"; done | sort -u)
-  if [ -n "$FIREWALLS" ] && goes_around "$SUBNET"; then
-    for target in $(echo "$ROUTES" | cut -d ' ' -f 3); do
-      subnet=$(echo "$GATEWAY_ROWS" | awk -v gateway="$target" '$1 == gateway {print $2}')
-      if [ -n "$subnet" ] && goes_around "$subnet"; then continue; fi
-      for firewall in $FIREWALLS; do LOSSES+="${LOSSES:+ and }$firewall"; done
-      break
-    done
+  if [ -n "$FIREWALLS" ] && is_new_detour goes_around; then
+    for firewall in $FIREWALLS; do LOSSES+="${LOSSES:+ and }$firewall"; done
   fi
+  # A subnet has this field only in a VPC with that firewall, and only if the CLI is recent enough.
+  INSPECTED=$(ec2 describe-subnets --filters "Name=vpc-id,Values=$VPC" --query 'Subnets[].[SubnetId, NetworkFirewallConnectivityType]' |
+    awk '$2 !~ /^(None|exclude|az-unsupported)$/ {print "[" $1 "]"}')
+  for subnet in $(echo "$ENI_ROWS" | cut -f 2); do
+    if is_inspected "$subnet" && is_new_detour skips_inspection; then
+      LOSSES+="${LOSSES:+ and }the VPC's Automated Internet Firewall"
+      break
+    fi
+  done
   if [ -n "$LOSSES" ] && [ "${UNFILTERED:-}" != yes ]; then
     echo "Nothing was changed. The clients would go around $LOSSES, and could reach any server." >&2
     fail "To accept that, repeat these commands with this line of variables: CLUSTER=$CLUSTER SUBNET=$SUBNET UNFILTERED=yes"

@@ -19,6 +19,7 @@ from tests.support.snapshots.uplinks import (
     firewall,
     internet,
     reroute,
+    set_connectivity,
     table,
     transit,
     vpn,
@@ -26,6 +27,7 @@ from tests.support.snapshots.uplinks import (
 
 __all__ = ["account", "aws"]
 ENFORCE = {"mode": "enforce", "allow": ["example.com"]}
+INTERNET_FIREWALL = "the VPC's Automated Internet Firewall"
 
 
 def build_behind(account: Gateways, next_hop: dict[str, str]) -> str:
@@ -163,6 +165,62 @@ def test_the_settings_reveal_the_firewall_of_a_cluster_whose_eni_was_deleted(acc
     account.ec2.delete_network_interface(NetworkInterfaceId=account.eni("nat"))
     asks(account, next_hop["VpcEndpointId"], bypass_subnet_ids=account.subnets[1])
     goes_to(account, 0)
+
+
+# --- the firewall at the internet gateway
+
+
+def inspect(account: Gateways, *kinds: str) -> None:
+    set_connectivity(account.aws.settings.region, dict(zip(account.subnets, kinds)))
+
+
+@pytest.mark.parametrize("kind", ["exclude", pytest.param("az-unsupported", marks=pytest.mark.slow)])
+def test_a_subnet_that_the_internet_firewall_omits_needs_consent_once(account: Gateways, kind: str) -> None:
+    account.build("elastic_ip")
+    inspect(account, "flexible", kind, "bidirectional")
+    uninspected = {"bypass_gateway_ids": account.gateway(1)}
+    accepted = asks(account, INTERNET_FIREWALL, **uninspected)
+    assert goes_to(account, 0)["warnings"] == []
+    goes_to(account, 2, bypass_subnet_ids=account.subnets[2])
+    asks(account, INTERNET_FIREWALL, **uninspected)
+    assert INTERNET_FIREWALL in goes_to(account, 1, **uninspected, **accepted)["warnings"][0]
+    assert not goes_to(account, 1)["changed"]
+
+
+def test_an_uninspected_gateway_is_the_last_resort(account: Gateways) -> None:
+    account.build("elastic_ip")
+    inspect(account, "flexible", "exclude", "flexible")
+    account.gateway(1)
+    fill_quota(account)
+    goes_to(account, 1, **asks(account, INTERNET_FIREWALL))
+
+
+@pytest.mark.slow
+def test_a_transit_gateway_goes_around_the_internet_firewall(account: Gateways) -> None:
+    account.build("elastic_ip")
+    gateway = account.gateway(add_subnet(account, transit(account)))
+    inspect(account, *["flexible"] * 4)
+    asks(account, INTERNET_FIREWALL, bypass_gateway_ids=gateway)
+
+
+@pytest.mark.slow
+def test_leaving_one_firewall_is_no_consent_to_leave_the_other(account: Gateways) -> None:
+    endpoint = build_behind(account, firewall(account))
+    inspect(account, "flexible", "flexible", "exclude")
+    goes_to(
+        account,
+        1,
+        bypass_subnet_ids=account.subnets[1],
+        **asks(account, endpoint, bypass_subnet_ids=account.subnets[1]),
+    )
+    asks(account, INTERNET_FIREWALL, bypass_subnet_ids=account.subnets[2])
+
+
+def test_a_cluster_that_the_internet_firewall_omits_is_asked_nothing(account: Gateways) -> None:
+    account.build("elastic_ip")
+    inspect(account, "exclude", "az-unsupported", "flexible")
+    account.gateway(1)
+    assert goes_to(account, 1)["warnings"] == []
 
 
 # --- a gateway that is chosen late

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from botocore.loaders import Loader
 
 from lab import ROOT
 from lab.account import make_account, make_subnet
@@ -20,6 +21,7 @@ from lab.aws.faults import Fault
 from tests.support.docs import manual
 from tests.support.docs.shell import Result, paste
 from tests.support.snapshots.pairs import KEY
+from tests.support.snapshots.uplinks import set_connectivity
 from tests.support.terraform.tofu import install_aws_cli
 
 POLICY = ROOT / "playbooks/bypass-policy.json"
@@ -124,6 +126,14 @@ class Account:
         self.ec2.delete_route(RouteTableId=table, **DEFAULT)
         self.ec2.create_route(RouteTableId=table, **DEFAULT, **target)
 
+    def update_cli(self) -> None:
+        """Give the CLI the EC2 model of the tests' botocore, which describes the Automated Internet Firewall."""
+        model = Loader().load_service_model("ec2", "service-2")
+        folder = self.home / ".aws/models/ec2" / model["metadata"]["apiVersion"]
+        folder.mkdir(parents=True)
+        (folder / "service-2.json").write_text(json.dumps(model))
+        self.variables["AWS_DATA_PATH"] = str(self.home / ".aws/models")
+
     def accept(self, refused: Result) -> Result:
         """Repeat a bypass as its refusal advises."""
         return self.paste("cli", re.search("with this line of variables: (CLUSTER=.*)", refused.output)[1])
@@ -195,6 +205,29 @@ def test_the_filter_and_a_firewall_need_consent_once(account: Account) -> None:
     account.assert_bypassed(account.accept(refused), direct, routes)
     account.assert_bypassed(account.bypass(direct), direct, routes)
     assert account.writes == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", ["exclude", "az-unsupported"])
+def test_a_subnet_that_the_internet_firewall_omits_needs_consent_once(account: Account, kind: str) -> None:
+    routes = [*account.routes()]
+    inspected, omitted = account.public
+    account.update_cli()
+    set_connectivity(account.aws.settings.region, {inspected: "flexible", omitted: kind})
+    account.assert_bypassed(account.bypass(inspected), inspected, routes)
+    refused = account.bypass(omitted)
+    account.assert_refused(refused, "go around the VPC's Automated Internet Firewall,")
+    account.assert_bypassed(account.accept(refused), omitted, routes)
+    account.assert_bypassed(account.bypass(omitted), omitted, routes)
+
+
+@pytest.mark.slow
+def test_a_cluster_that_the_internet_firewall_omits_is_asked_nothing(account: Account) -> None:
+    routes = [*account.routes()]
+    account.update_cli()
+    kinds = {**dict.fromkeys(account.public, "exclude"), account.vpc.private_subnet_id: "outbound-only"}
+    set_connectivity(account.aws.settings.region, kinds)
+    account.assert_bypassed(account.bypass(account.public[0]), account.public[0], routes)
 
 
 @pytest.mark.slow

@@ -4,10 +4,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+
+from moto.ec2.models import ec2_backends
 
 from lab.account import make_subnet
 from lab.aws import Fault
+from lab.aws.settings import ACCOUNT_ID
 from tests.support.snapshots.gateways import Gateways
 from tests.support.snapshots.migration import DEFAULT
 
@@ -61,3 +64,9 @@ def fill_quota(account: Gateways) -> None:
 
 def deny(action: str) -> Callable[[Gateways], object]:
     return lambda account: account.aws.faults.add(Fault("error", action, code="UnauthorizedOperation"))
+
+
+def set_connectivity(region: str, by_subnet: Mapping[str, str]) -> None:
+    """Give the subnets the field that EC2 returns in a VPC with the Automated Internet Firewall."""
+    for subnet_id, kind in by_subnet.items():
+        ec2_backends[ACCOUNT_ID][region].get_subnet(subnet_id).network_firewall_connectivity_type = kind

@@ -27,6 +27,11 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.wordi
 AwsObject = Mapping[str, Any]
 RESERVED_TAG_PREFIXES = ("aws:", "evernat:")
 HALVES = ("0.0.0.0/1", "128.0.0.0/1")  # their routes override the default route
+INTERNET_FIREWALL = "the VPC's Automated Internet Firewall"  # it is at the internet gateway, so no route shows it
+# A subnet has this field only in a VPC with that firewall, and only if the SDK is recent enough.
+CONNECTIVITY_FIELD = "NetworkFirewallConnectivityType"
+EXCLUDED = "exclude"
+UNSUPPORTED_ZONE = "az-unsupported"
 
 
 class Request(NamedTuple):
@@ -193,7 +198,7 @@ class Bypass:
             each
             for each in self._usable_gateways
             if each not in preferred and each["State"] == gateways.AVAILABLE
-            if self._firewall_of(each) or not self.firewalls
+            if self._firewall_of(each) or not self._middleboxes
         ]
 
     def _default_choice(self, usable: Sequence[AwsObject]) -> Choice:
@@ -248,6 +253,7 @@ class Bypass:
             if not self.clients.without_return_route(each)
             if each["SubnetId"] in own or not self._firewall_of(each)  # a client's middlebox may lead back to the NAT
         ]
+        usable.sort(key=self._skips_internet_firewall)
         usable.sort(key=lambda each: (each["SubnetId"] not in own, bool(self.unverified_uplink(each))))
         return [each["SubnetId"] for each in usable]
 
@@ -338,26 +344,55 @@ class Bypass:
     # --- firewalls
 
     @cached_property
-    def firewalls(self) -> list[str]:
+    def _middleboxes(self) -> list[str]:
         """The middleboxes between the cluster and the internet gateway."""
         return sorted({self._firewall_of({"SubnetId": each}) for each in self._own_subnets} - {""})
 
     def skips_firewall(self, place: AwsObject) -> bool:
-        """Return whether a gateway or a subnet sends around the cluster's firewalls.
+        return bool(self.skipped_firewalls(place))
+
+    def skipped_firewalls(self, place: AwsObject) -> list[str]:
+        """Return the cluster's firewalls that a gateway or a subnet sends around."""
+        middleboxes = self._middleboxes if self._skips_middleboxes(place) else []
+        if self._skips_internet_firewall(place):
+            return [*middleboxes, INTERNET_FIREWALL]
+        return middleboxes
+
+    def _skips_middleboxes(self, place: AwsObject) -> bool:
+        """Return whether a gateway or a subnet sends around the cluster's middleboxes.
 
         A firewall has an endpoint in each AZ, so any endpoint counts as the same firewall. No other middlebox does.
         """
         own = self._firewall_of(place)
         if _is_endpoint(own):
-            return bool(self.firewalls) and not any(map(_is_endpoint, self.firewalls))
-        return bool(self.firewalls) and own not in self.firewalls
+            return not any(map(_is_endpoint, self._middleboxes))
+        return own not in self._middleboxes
+
+    def _skips_internet_firewall(self, place: AwsObject) -> bool:
+        return self._has_internet_firewall and not self._passes_internet_firewall(place)
+
+    @cached_property
+    def _has_internet_firewall(self) -> bool:
+        return any(self._passes_internet_firewall({"SubnetId": each}) for each in self._own_subnets)
+
+    def _passes_internet_firewall(self, place: AwsObject) -> bool:
+        middlebox = self._firewall_of(place)
+        if middlebox and not _is_endpoint(middlebox):  # the traffic does not use the VPC's internet gateway
+            return False
+        if not place.get("SubnetId"):  # a regional gateway, which can be in any AZ
+            return UNSUPPORTED_ZONE not in self._connectivity.values()
+        return self._connectivity.get(place["SubnetId"], EXCLUDED) not in (EXCLUDED, UNSUPPORTED_ZONE)
+
+    @cached_property
+    def _connectivity(self) -> dict[str, str]:
+        return {each["SubnetId"]: each[CONNECTIVITY_FIELD] for each in self.subnets if each.get(CONNECTIVITY_FIELD)}
 
     def firewalls_left(self, route: Route, place: AwsObject) -> list[str]:
-        """Return the middleboxes that a route's clients would newly go around through a gateway or a subnet."""
+        """Return the firewalls that a route's clients would newly go around through a gateway or a subnet."""
         in_front = [str(route.target)] if _is_endpoint(route.target) else []  # only a blackhole is moved
         current = self.clients.gateway_of(route)
-        has_left = bool(current) and self._has_internet_route(current) and self.skips_firewall(current)
-        behind = self.firewalls if self.skips_firewall(place) and not has_left else []
+        already_left = self.skipped_firewalls(current) if current and self._has_internet_route(current) else []
+        behind = [each for each in self.skipped_firewalls(place) if each not in already_left]
         return [*in_front, *behind]
 
     def detour(self, targets: Mapping[Route, AwsObject]) -> dict[Route, AwsObject]:
