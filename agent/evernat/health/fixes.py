@@ -11,6 +11,7 @@ TERRAFORM: the Terraform module.
 
 from __future__ import annotations
 
+from _evernat_core import drift
 from _evernat_core.fix_phrases import (
     CLEAR_CLOUD_INIT,
     FINISH_BYPASS,
@@ -31,6 +32,7 @@ RUN_UPGRADE = "run ansible-playbook -i INVENTORY evernat.aws.upgrade"
 INVENTORY = "INVENTORY is the module's output inventory"  # explains the commands' placeholder to Terraform users
 REVERT_IN_AWS = "revert the change in AWS with the tool that created the resource"
 ALLOW_IN_AWS = "allow that traffic in AWS: the resource does not belong to the cluster"
+DELETE_ROUTE = "delete that route in AWS"
 TERRAFORM_APPLY = "run terraform apply, which corrects the change in AWS"
 SET_WINDOW = "set cluster_maintenance_window in the input settings, then run terraform apply"
 TOP_HINT = "evernat top --by connections shows which clients use it"
@@ -84,6 +86,30 @@ BY_KIND = {
             f"{READ_CLOUD_INIT_LOG}; correct cloud_init and run terraform apply, which replaces the instances;"
             f" or {CLEAR_CLOUD_INIT}"
         ),
+    },
+}
+# What the tool's fix for a change in AWS needs in addition, by tool and kind of finding.
+FURTHER_STEPS = {
+    SITE: {
+        drift.ELASTIC_IP: "if the egress IP is on another ENI, or the NAT ENI has another one, disassociate that first",
+        drift.ROUTE: "to replace a route to a target outside the cluster, add -e provision_replace_default_routes=true",
+    },
+    CONFIGURE: {},
+    TERRAFORM: {},
+}
+# For the findings that a deployment does not correct, by tool and kind of finding.
+INSTEAD_OF_DEPLOYING = {
+    SITE: {
+        drift.EXTRA_ROUTE: DELETE_ROUTE,
+        drift.DELETED_TABLE: f"remove that route table from pair.yml, or list its successor, then {SITE_DEPLOY}",
+    },
+    CONFIGURE: {
+        drift.EXTRA_ROUTE: DELETE_ROUTE,
+        drift.DELETED_TABLE: f"remove that route table from the inventory, or list its successor, then {RUN_CONFIGURE}",
+    },
+    TERRAFORM: {
+        drift.EXTRA_ROUTE: DELETE_ROUTE,
+        drift.DELETED_TABLE: "remove that route table from the inputs, or recreate it, then run terraform apply",
     },
 }
 # For a change in AWS to a resource that the tool does not manage, such as a network ACL.

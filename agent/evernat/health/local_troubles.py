@@ -133,7 +133,7 @@ def find(snapshot: Snapshot) -> Iterator[Trouble]:
     fix_by_kind = {
         CUT_OFF: remedies.remedy_in_aws(cuts, snapshot.tool),
         "ec2": fixes.FIX_EC2_ERROR if snapshot.is_peer_unknown else "",
-        "drift": fixes.ALLOW_IN_AWS if all(map(reports.needs_manual_fix, lesser)) else "",
+        "drift": remedies.for_drift(lesser, snapshot.tool),
     }
     for kind, texts in (
         ("broken" if snapshot.here else "unprepared", snapshot.faults),

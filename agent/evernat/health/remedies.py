@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from _evernat_core.drift import CUT_OFF
+from _evernat_core.drift import CUT_OFF, kinds_of
 from _evernat_core.problems import KINDS
 from evernat.health import fixes, reports, takeover
 from evernat.health.catalog import Trouble
@@ -55,4 +55,23 @@ def for_maintenance(pair: Cluster) -> str:
 
 def remedy_in_aws(cuts: Sequence[str], tool: str) -> str:
     """Return the fix for `cut-off` findings. Redeploying does not repair unmanaged resources such as network ACLs."""
-    return fixes.NOT_MANAGED[tool] if all(map(reports.needs_manual_fix, cuts)) else default(CUT_OFF, tool)
+    if all(map(reports.needs_manual_fix, cuts)):
+        return fixes.NOT_MANAGED[tool]
+    return _for_findings(cuts, tool, default(CUT_OFF, tool))
+
+
+def for_drift(found: Sequence[str], tool: str) -> str:
+    """Return the fix for findings that do not block client traffic."""
+    if all(map(reports.needs_manual_fix, found)):
+        return fixes.ALLOW_IN_AWS
+    return _for_findings(found, tool, default("drift", tool))
+
+
+def _for_findings(found: Sequence[str], tool: str, deploy: str) -> str:
+    """Return the fix `deploy` together with the steps that a deployment leaves to the user."""
+    kinds = set(kinds_of("; ".join(found)))
+    manual = [step for kind, step in fixes.INSTEAD_OF_DEPLOYING[tool].items() if kind in kinds]
+    if manual and kinds <= fixes.INSTEAD_OF_DEPLOYING[tool].keys():
+        return "; ".join(manual)
+    further = [step for kind, step in fixes.FURTHER_STEPS[tool].items() if kind in kinds]
+    return "; ".join([*manual, deploy, *further])

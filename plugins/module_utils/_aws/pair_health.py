@@ -143,6 +143,8 @@ def needs_security_groups(expected: Mapping[str, Any]) -> bool:
 
 def _groups(groups: Sequence[Mapping[str, Any]], expected: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
     """Check which networks the ENI's security groups admit, and which flows they leave untracked."""
+    own = [each for each in groups if firewalls.has_pair_tag(each)]
+    added = [each for each in groups if own and each not in own]
     clients = expected.get("client_cidrs")
     if clients:
         for gap in firewalls.groups_of_interface(groups, clients, is_of_site=True):
@@ -150,8 +152,19 @@ def _groups(groups: Sequence[Mapping[str, Any]], expected: Mapping[str, Any]) ->
         non_clients = firewalls.non_client_networks(groups, clients)
         if non_clients:
             networks = ", ".join(non_clients)
-            yield DRIFT, f"the NAT ENI's security group also admits {networks}, which the cluster does not serve"
+            fix = _fix_for_added([each for each in added if firewalls.non_client_networks([each], clients)])
+            yield DRIFT, f"the NAT ENI's security group also admits {networks}, which the cluster does not serve{fix}"
     if expected.get("untracked_flows") is not None:
         problem = firewalls.tracking_problem(groups, expected["untracked_flows"])
-        if problem:
+        if problem and expected["untracked_flows"]:
             yield DRIFT, problem
+        elif problem:
+            yield DRIFT, problem + _fix_for_added([each for each in added if firewalls.untracked_protocols([each])])
+
+
+def _fix_for_added(groups: Sequence[Mapping[str, Any]]) -> str:
+    """Return the end of a message about rules in groups that are not the cluster's, which `site` does not change."""
+    if not groups:
+        return ""
+    names = " and ".join(sorted(each["GroupId"] for each in groups))
+    return f". Limit the rule in the added group {names} to the ports that it needs, or remove the group from the ENI"

@@ -33,6 +33,8 @@ NETWORK_ACL = "network_acl"
 EGRESS_ROUTE = "vpc_path"  # the NAT subnet's routes to the internet and the clients, and VPC Block Public Access
 CLIENT_SETUP = "clients"  # the clients' own security groups and route table associations
 PRIVATE_IP = "private_ip"
+EXTRA_ROUTE = "extra_route"  # a client route to the cluster other than the default route
+DELETED_TABLE = "deleted_table"
 BYPASS = "bypass"  # see bypass.py
 # A deployment does not fix these, because the resource does not belong to the cluster.
 UNMANAGED_KINDS = (NETWORK_ACL, EGRESS_ROUTE, CLIENT_SETUP)
@@ -144,8 +146,8 @@ def compare(expected: Expected, seen: Observed, here: str) -> list[Finding]:
         found.append(Finding(DELETE_ON_TERMINATION, reason, _modify(expected, changed)))
     if expected.elastic_ip and seen.elastic_ip != expected.elastic_ip:
         found.append(_elastic_ip(expected, seen))
-    if expected.groups and seen.groups != expected.groups:
-        reason = f"the security groups are {_names(seen.groups)}, and should be {_names(expected.groups)}"
+    if expected.groups - seen.groups:  # an added group, such as Firewall Manager's, cannot block traffic
+        reason = f"the security groups are {_names(seen.groups)}, and should include {_names(expected.groups)}"
         found.append(Finding(SECURITY_GROUPS, reason))
     tables = expected.without(seen.bypassed_tables).tables
     found += [finding for table in tables for finding in _route(expected, seen, table)]
@@ -175,7 +177,7 @@ def _elastic_ip(expected: Expected, seen: Observed) -> Finding:
 
 def _route(expected: Expected, seen: Observed, table: str) -> list[Finding]:
     if table not in seen.routes:
-        return [Finding(ROUTE, f"the route table {table} no longer exists")]
+        return [Finding(DELETED_TABLE, f"the route table {table} no longer exists")]
     target = seen.routes[table]
     if target == expected.interface_id:
         return []
@@ -223,7 +225,7 @@ def extra_route_findings(
                 text = (
                     f"{destination} of {name} points to the NAT ENI {interface}: delete the route unless you added it"
                 )
-                yield Finding(ROUTE, text)
+                yield Finding(EXTRA_ROUTE, text)
 
 
 def _names(identifiers: Iterable[str]) -> str:

@@ -301,7 +301,7 @@ def groups_of_interface(
     cut = [cidr for cidr in clients if not any(ipaddress.ip_network(cidr).overlaps(each) for each in allowing)]
     if cut:
         found.append(BlockedTraffic(f"{name} inbound traffic from the clients {', '.join(cut)}"))
-    elif is_of_site or all(_has_pair_tag(group) for group in groups):
+    elif is_of_site or any(map(has_pair_tag, groups)):
         part = _uncovered(clients, [rule for rule in into if rule.protocol == EVERY_PROTOCOL])
         if part:
             found.append(
@@ -335,15 +335,15 @@ def non_client_networks(groups: Sequence[AwsObject], clients: Sequence[str]) -> 
 def tracking_problem(groups: Sequence[AwsObject], wanted: bool | None = None) -> str:
     """Check the rules that exempt client flows from security group tracking. Return a message, or an empty string.
 
-    wanted: whether the rules should exist. If None, infer that from the rules present, including the one for path MTU
-    discovery, because `site` creates all or none of them. Groups from other sources are then not checked.
+    wanted: whether the rules should exist. If None, they should if the cluster's own group has any of them, including
+    the one for path MTU discovery, because `site` creates all or none of them.
     """
-    if wanted is None and not all(_has_pair_tag(group) for group in groups):
-        return ""
-    to_all = [rule for rule in rules(groups) if rule.cidr == Cidr(ANY_ADDRESS)]
-    untracked = [name for name in (TCP, UDP) if any(rule.lets(name) and rule.ports == EVERY_PORT for rule in to_all)]
     if wanted is None:
-        wanted = bool(untracked) or any(rule.protocol == "icmp" for rule in to_all)
+        own = [group for group in groups if has_pair_tag(group)]
+        wanted = bool(untracked_protocols(own)) or any(rule.protocol == "icmp" for rule in _open_rules(own))
+        if not wanted:
+            return ""
+    untracked = untracked_protocols(groups)
     should_be = [TCP, UDP] if wanted else []
     if untracked == should_be:
         return ""
@@ -353,7 +353,17 @@ def tracking_problem(groups: Sequence[AwsObject], wanted: bool | None = None) ->
     )
 
 
-def _has_pair_tag(group: AwsObject) -> bool:
+def untracked_protocols(groups: Sequence[AwsObject]) -> list[str]:
+    """Return those of TCP and UDP that the groups admit from anywhere on every port, so that AWS tracks no flows."""
+    on_all_ports = [rule for rule in _open_rules(groups) if rule.ports == EVERY_PORT]
+    return [name for name in (TCP, UDP) if any(rule.lets(name) for rule in on_all_ports)]
+
+
+def _open_rules(groups: Sequence[AwsObject]) -> list[Rule]:
+    return [rule for rule in rules(groups) if rule.cidr == Cidr(ANY_ADDRESS)]
+
+
+def has_pair_tag(group: AwsObject) -> bool:
     return any(field(each, "Key") == PAIR_TAG for each in field(group, "Tags") or ())
 
 

@@ -115,8 +115,7 @@ def shared_interface(account: Account) -> None:
     ec2.assign_private_ip_addresses(NetworkInterfaceId=interface, PrivateIpAddresses=["10.0.1.150"])
     ec2.delete_route(RouteTableId=vpc.private_route_table_id, DestinationCidrBlock="0.0.0.0/0")
     hosts_group = own(account, "describe_security_groups", "SecurityGroups", "nat-hosts")["GroupId"]
-    its_group = own(account, "describe_security_groups", "SecurityGroups", "nat-nat")["GroupId"]
-    ec2.modify_network_interface_attribute(NetworkInterfaceId=interface, Groups=[hosts_group, its_group])
+    ec2.modify_network_interface_attribute(NetworkInterfaceId=interface, Groups=[hosts_group])
     ssh = {"IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "CidrIp": "0.0.0.0/0"}
     ec2.authorize_security_group_ingress(GroupId=hosts_group, **ssh)
     ec2.modify_instance_metadata_options(InstanceId=instance(account, "nat-a"), HttpTokens="optional")

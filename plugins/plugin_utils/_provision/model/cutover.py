@@ -67,7 +67,7 @@ class Cutover:
         They include the cluster's own addresses that its active nodes would leave free.
         """
         cluster = self.cluster
-        left_free = {name: each for name, each in self._left_free.items() if name in self._started}
+        left_free = {name: each for name, each in self._free.items() if name in self._started}
         return left_free | {
             name: each
             for name, each in self.listed.items()
@@ -76,10 +76,9 @@ class Cutover:
         }
 
     @cached_property
-    def _left_free(self) -> dict[str, JsonObject]:
-        """The egress IPs that an unfinished move to NAT gateways has taken from the cluster."""
-        cluster = self.cluster
-        own = {name: cluster.elastic_ip(name) for name in cluster.elastic_ip_names if cluster.bypass.id}
+    def _free(self) -> dict[str, JsonObject]:
+        """The egress IPs that are on no ENI."""
+        own = {name: self.cluster.elastic_ip(name) for name in self.cluster.elastic_ip_names}
         return {name: each for name, each in own.items() if each and not each.get("NetworkInterfaceId")}
 
     @cached_property
@@ -121,7 +120,8 @@ class Cutover:
             for table in cluster.tables_of(name)
         ]
         tables = [table for table in self.unrouted if table in (*self.tables, *new)]
-        addresses = {**self._left_free, **self.incoming}
+        left_free = self._free if cluster.bypass.id else {}  # by an unfinished move to NAT gateways
+        addresses = {**left_free, **self.incoming}
         return [*(each["AllocationId"] for each in addresses.values()), *tables]
 
     @cached_property

@@ -74,6 +74,15 @@ class Replacement:
             if (interface := pair_info.primary_interface(instance))
         }
 
+    def lasting_interfaces(self, host: str) -> list[JsonObject]:
+        """Return a host's primary ENI or, while it has no instance, those that Auto Scaling may relaunch it with."""
+        if host in self.instances:
+            interface = pair_info.primary_interface(self.instances[host])
+            return [interface] if interface else []
+        if host not in self.groups_by_host:
+            return []
+        return [each for each in self.found.get("host_interfaces", []) if name_of(each) == host + HOST_NAME_SUFFIX]
+
     def primary_interface(self, host: str) -> str:
         """Return the ID of a host's primary ENI, or an empty string if the host does not exist."""
         return str(pair_info.primary_interface(self.instances.get(host, {})).get("NetworkInterfaceId", ""))

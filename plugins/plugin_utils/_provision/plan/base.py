@@ -23,6 +23,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.outag
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.plan.cutover import Target, switch
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources import (
     elastic_ips,
+    enis,
     iam_policy,
     iam_role,
     key_pair,
@@ -80,6 +81,7 @@ class ClusterPlan(ABC):
         interface_group, *_others = yield from concurrently(
             [self._interface_group(hosts_group), profile, key_pair.create(self.account, self.tags)]
         )
+        yield self._restore_groups(hosts_group, interface_group)
         yield from self._ensure_interfaces(interface_group)
         if self.cluster.has_nat64:
             yield from nat64.enable(self.cluster, self.interfaces)
@@ -217,6 +219,17 @@ class ClusterPlan(ABC):
             egress.append(security_groups.NAT64_EGRESS_RULE)
         wanted = security_groups.Group(name, description, self.placement.vpc_id, rules, egress)
         return security_groups.plan(self.account.interface_group, wanted, self.tags)
+
+    def _restore_groups(self, hosts_group: str, interface_group: str) -> list[Step]:
+        """Return the steps for the ENIs that have lost their group, including those retained for a replacement."""
+        cluster = self.cluster
+        steps = []
+        for each in cluster.remaining_interfaces:
+            steps += enis.restore_group(each, f"{cluster.name}-nat", interface_group)
+        for host in cluster.host_names:
+            for each in cluster.replacement.lasting_interfaces(host):
+                steps += enis.restore_group(each, f"{cluster.name}-hosts", hosts_group)
+        return steps
 
     # --- hosts
 

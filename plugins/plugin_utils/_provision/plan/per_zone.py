@@ -152,8 +152,7 @@ class PerZonePlan(ClusterPlan):
         own, holder = {"NetworkInterfaceId": self.interfaces[name]}, held.get("InstanceId")
         if holder and holder == host:
             if held.get("DeleteOnTermination"):
-                kept = {"AttachmentId": held["AttachmentId"], "DeleteOnTermination": False}
-                yield Step(text, "ec2", "modify_network_interface_attribute", {**own, "Attachment": kept})
+                yield enis.retain(text, self.interfaces[name], held)
             return
         if holder in [each["InstanceId"] for each in self.cluster.instances.values()]:  # otherwise termination frees it
             yield Step(text, "ec2", "detach_network_interface", {"AttachmentId": held["AttachmentId"]})

@@ -34,14 +34,14 @@ class SharedEniPlan(ClusterPlan):
         address = next(iter(ips), "an address that EC2 chooses")
         label = f"{'change' if eni else 'create'} the floating ENI with {address}"
         if eni:
-            yield from self._change(label, eni, description, security_group_id)
+            yield from self._change(label, eni, description)
         else:
             created = yield enis.create(label, self.placement.subnet_id, description, security_group_id, tags, ips)
             eni = created.get("NetworkInterface", {})
         self.interfaces = {name: eni.get("NetworkInterfaceId", "")}
         self.private_ips = ips or [eni.get("PrivateIpAddress", "")]
 
-    def _change(self, label: str, eni: JsonObject, description: str, security_group_id: str) -> Plan:
+    def _change(self, label: str, eni: JsonObject, description: str) -> Plan:
         """Update the existing ENI where it differs. `label` describes the steps in the output."""
         target = {"NetworkInterfaceId": eni["NetworkInterfaceId"]}
         ips = [each["PrivateIpAddress"] for each in eni["PrivateIpAddresses"]]
@@ -51,8 +51,9 @@ class SharedEniPlan(ClusterPlan):
             yield Step(
                 label, "ec2", "modify_network_interface_attribute", {**target, "Description": {"Value": description}}
             )
-        if [each["GroupId"] for each in eni["Groups"]] != [security_group_id]:
-            yield Step(label, "ec2", "modify_network_interface_attribute", {**target, "Groups": [security_group_id]})
+        attachment = eni.get("Attachment") or {}
+        if attachment.get("DeleteOnTermination"):
+            yield enis.retain(label, eni["NetworkInterfaceId"], attachment)
         if surplus:
             yield Step(label, "ec2", "unassign_private_ip_addresses", {**target, "PrivateIpAddresses": surplus})
         if missing:

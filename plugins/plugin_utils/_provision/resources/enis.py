@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
-"""Plan the creation and deletion of the network interfaces (ENIs) that forward client traffic.
+"""Plan the creation, repair and deletion of the cluster's network interfaces (ENIs).
 
 This module does no I/O: it describes AWS API calls (Steps), which provisioning and teardown then run.
 PRIVATE to the collection.
@@ -38,6 +38,27 @@ def create(
     tagging = {"TagSpecifications": tag_specifications(tags, "network-interface")}
     request = {**parameters, **tagging, **({"PrivateIpAddresses": addresses} if addresses else {})}
     return Step(label, "ec2", "create_network_interface", request)
+
+
+def retain(label: str, interface_id: str, attachment: Mapping[str, Any]) -> Step:
+    """Return the step that lets an attached ENI survive its instance's termination."""
+    kept = {"AttachmentId": attachment["AttachmentId"], "DeleteOnTermination": False}
+    parameters = {"NetworkInterfaceId": interface_id, "Attachment": kept}
+    return Step(label, "ec2", "modify_network_interface_attribute", parameters)
+
+
+def restore_group(interface: Mapping[str, Any], name: str, group_id: str) -> list[Step]:
+    """Return the step that gives an ENI its security group back, if it lacks it. `name` names the group.
+
+    The step removes all other groups: EC2 sets the whole list, and the operator's policy covers only the cluster's.
+    """
+    current = [each["GroupId"] for each in interface["Groups"]]
+    if group_id in current:
+        return []
+    interface_id = interface["NetworkInterfaceId"]
+    text = f"restore the security group {name} of {interface_id}, in place of {' and '.join(current)}"
+    parameters = {"NetworkInterfaceId": interface_id, "Groups": [group_id]}
+    return [Step(text, "ec2", "modify_network_interface_attribute", parameters)]
 
 
 # --- teardown

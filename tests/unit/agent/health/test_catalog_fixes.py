@@ -202,7 +202,8 @@ def test_each_fix_applies_to_the_tool_that_built_the_cluster(tool: str) -> None:
     tables = {name: table for name, table in vars(fixes).items() if name.isupper() and isinstance(table, dict)}
     assert all(table.keys() == {*managed.TOOLS} for table in tables.values())
     assert tables.pop("BY_KIND")[tool].keys() <= KINDS.keys()
-    for name, fix in {*all_fixes(tool), *((name, table[tool]) for name, table in tables.items())}:
+    by_finding = [each for name in ("FURTHER_STEPS", "INSTEAD_OF_DEPLOYING") for each in tables.pop(name)[tool].items()]
+    for name, fix in {*all_fixes(tool), *by_finding, *((name, table[tool]) for name, table in tables.items())}:
         assert not re.search(FOREIGN[tool], fix), f"{name}: {fix}"
         assert tool != "terraform" or "INVENTORY" not in fix or "output inventory" in fix, f"{name}: {fix}"
         assert tool != "site" or "ansible-playbook" not in fix or " -e @pair.yml" in fix, f"{name}: {fix}"

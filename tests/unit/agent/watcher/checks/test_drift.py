@@ -68,12 +68,12 @@ def test_a_value_without_an_expectation_is_not_checked() -> None:
         ({"delete_on_termination": True}, "delete_on_termination", "DeleteOnTermination is on"),
         ({"elastic_ip": ""}, "elastic_ip", "no Elastic IP"),
         ({"elastic_ip": "eipalloc-9"}, "elastic_ip", "eipalloc-9"),
-        ({"groups": ["sg-1"]}, "security_groups", "sg-1, and should be sg-1, sg-2"),
+        ({"groups": ["sg-1"]}, "security_groups", "sg-1, and should include sg-1, sg-2"),
         ({"groups": []}, "security_groups", "none"),
         ({"routes": {TABLE: "nat-1"}}, "route", "points to nat-1"),
         ({"routes": {TABLE: ""}}, "route", "is missing"),
         ({"routes": {TABLE: DeletedTarget("nat-1")}}, "route", "points to nat-1 (a blackhole)"),
-        ({"routes": {}}, "route", "no longer exists"),
+        ({"routes": {}}, "deleted_table", "no longer exists"),
         ({"instance_id": ""}, "attachment", "as detached"),
         ({"instance_id": OTHER}, "attachment", f"attached to {OTHER}"),
     ],
@@ -107,7 +107,7 @@ def test_the_own_interface_may_be_called_gone_while_it_moves() -> None:
 
 def test_drift_that_blocks_the_clients_is_reported_first() -> None:
     """Pacemaker keeps 200 characters, by which the other host judges."""
-    found = drift.compare(WANTED, seen(groups=[f"sg-{number}" for number in range(40)], routes={TABLE: ""}), HERE)
+    found = drift.compare(WANTED, seen(groups=[f"sg-other{number}" for number in range(40)], routes={TABLE: ""}), HERE)
     assert [reports.cuts_off(reason) for reason in drift.reasons(found)] == [True, False]
     assert reports.cuts_off("; ".join(drift.reasons(found))[:200])
 

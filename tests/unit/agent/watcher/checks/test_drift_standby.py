@@ -115,4 +115,6 @@ def test_a_verification_clears_what_is_fixed_and_keeps_lesser_drift(standby: Sta
     standby.scan_after(150)
     standby.vpc.own["sourceDestCheck"] = "false"
     agent._refresh_findings(standby.settings)
-    assert findings.of_standby(EIP) == [f"[security_groups] the security groups are sg-open, and should be {GROUP}"]
+    assert findings.of_standby(EIP) == [
+        f"[security_groups] the security groups are sg-open, and should include {GROUP}"
+    ]

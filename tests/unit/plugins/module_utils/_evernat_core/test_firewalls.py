@@ -199,7 +199,11 @@ ECHO = {"IpProtocol": "icmp", "FromPort": 8, "ToPort": -1, "UserIdGroupPairs": [
             [("the security group sg-1 blocks some of the traffic from the clients 10.0.2.0/24", False)],
         ),
         ([group(rule("tcp", "10.0.2.0/28"))], []),  # as somebody else wants it
-        ([{**group(*OPEN), **OF_SITE}, group()], []),
+        (
+            [{**group(*OPEN), **OF_SITE}, {**group(), "GroupId": "sg-2"}],
+            [("the security groups sg-1, sg-2 block some of the traffic from the clients 10.0.2.0/24", False)],
+        ),
+        ([{**group(*OPEN), **OF_SITE}, group(rule("-1", *CLIENTS))], []),
         ([group(ECHO, rule("-1", UserIdGroupPairs=[{"GroupId": "sg-apps"}]))], []),
         ([group(rule("-1", *CLIENTS), out=())], [("the security group sg-1 blocks all outbound traffic", True)]),
         (
@@ -256,6 +260,8 @@ def test_corosync_needs_its_protocol_and_its_port(whom: dict[str, Any], protocol
         ([{**group(rule("tcp", ANY, FromPort=22, ToPort=22)), **OF_SITE}], ""),
         ([{**group(OPEN[0]), **OF_SITE}], "AWS leaves TCP untracked, and should leave TCP and UDP"),
         ([{**group(), **OF_SITE}, group(OPEN[0])], ""),
+        ([{**group(OPEN[0]), **OF_SITE}, group()], "AWS leaves TCP untracked, and should leave TCP and UDP"),
+        ([{**group(OPEN[0]), **OF_SITE}, group(*OPEN)], ""),
         (
             [{**group(rule("tcp", ANY, FromPort=22, ToPort=22), rule("icmp", ANY)), **OF_SITE}],
             "AWS leaves nothing untracked, and should leave TCP and UDP",
