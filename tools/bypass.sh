@@ -92,7 +92,7 @@ CLUSTER=nat SUBNET=subnet-0123456789abcdef0 UNFILTERED=no # SUBNET is a public s
   fi
   # A subnet has this field only in a VPC with that firewall, and only if the CLI is recent enough.
   INSPECTED=$(ec2 describe-subnets --filters "Name=vpc-id,Values=$VPC" --query 'Subnets[].[SubnetId, NetworkFirewallConnectivityType]' |
-    awk '$2 !~ /^(None|exclude|az-unsupported)$/ {print "[" $1 "]"}')
+    awk 'NF == 2 && $2 !~ /^(None|exclude|az-unsupported)$/ {print "[" $1 "]"}')
   for subnet in $(echo "$ENI_ROWS" | cut -f 2); do
     if is_inspected "$subnet" && is_new_detour skips_inspection; then
       LOSSES+="${LOSSES:+ and }the VPC's Automated Internet Firewall"
