@@ -51,7 +51,8 @@ class Nodes:
         self._data_path.write_text("#!/bin/sh\n" + "".join(f"echo {each} 10.0.1.100\n" for each in self.clients))
         self._data_path.chmod(0o755)
         Path(nat64.INTERFACES_FILE).write_text(" ".join(self.eni(each)["interface_id"] for each in (ACTIVE, STANDBY)))
-        switched = self.account.switch(**self.account.homes)
+        active = self.account.homes if result["cutover"] else {}  # the playbook reads them only before a cutover
+        switched = self.account.switch(**active)
         assert not switched.get("failed"), switched["msg"]
         return [*result["steps"], *switched["steps"]]
 

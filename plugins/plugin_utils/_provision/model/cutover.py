@@ -67,7 +67,7 @@ class Cutover:
         They include the cluster's own addresses that its active nodes would leave free.
         """
         cluster = self.cluster
-        left_free = {name: each for name, each in self._free.items() if name in self._started}
+        left_free = {name: each for name, each in self._left_free.items() if name in self._started}
         return left_free | {
             name: each
             for name, each in self.listed.items()
@@ -76,10 +76,19 @@ class Cutover:
         }
 
     @cached_property
-    def _free(self) -> dict[str, JsonObject]:
-        """The egress IPs that are on no ENI."""
-        own = {name: self.cluster.elastic_ip(name) for name in self.cluster.elastic_ip_names}
+    def _left_free(self) -> dict[str, JsonObject]:
+        """The egress IPs that an unfinished move to NAT gateways, or a disassociation, has taken from the cluster."""
+        cluster = self.cluster
+        names = [name for name in cluster.elastic_ip_names if cluster.bypass.id or self._clients_lack_address(name)]
+        own = {name: cluster.elastic_ip(name) for name in names}
         return {name: each for name, each in own.items() if each and not each.get("NetworkInterfaceId")}
+
+    def _clients_lack_address(self, name: str) -> bool:
+        """Return whether a route table of an egress IP leads to one of the cluster's ENIs that has no Elastic IP."""
+        cluster = self.cluster
+        with_address = [each.get("NetworkInterfaceId") for each in cluster.found["addresses"]]
+        targets = [self.target_of(table) for table in cluster.tables_of(name)]
+        return any(each in cluster.interface_ids and each not in with_address for each in targets)
 
     @cached_property
     def tables(self) -> list[str]:
@@ -120,8 +129,7 @@ class Cutover:
             for table in cluster.tables_of(name)
         ]
         tables = [table for table in self.unrouted if table in (*self.tables, *new)]
-        left_free = self._free if cluster.bypass.id else {}  # by an unfinished move to NAT gateways
-        addresses = {**left_free, **self.incoming}
+        addresses = {**self._left_free, **self.incoming}
         return [*(each["AllocationId"] for each in addresses.values()), *tables]
 
     @cached_property
