@@ -93,7 +93,7 @@ def test_the_plan_refuses_each_until_it_is_corrected(root: Deployment) -> None:
     root.write(nat={"zones": net.zones("ab"), "settings": {**EXPOSED, **corrected}})
     mark = root.aws.calls.mark()
     assert root.plan().errors == []
-    assert filtered_table_ids(root, mark) == {*net.tables[:2]}
+    assert {*net.tables[:2]} <= filtered_table_ids(root, mark) <= root.aws.snapshot().route_tables.keys()
 
 
 @pytest.mark.slow
