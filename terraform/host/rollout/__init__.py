@@ -21,8 +21,8 @@ Pure modules: `model` (data), `layout` (order and addresses of the nodes), `clie
 `launch` (when an instance is outdated), `cutover` (which addresses and routes move), `decisions` (the next step),
 `bans` (an operator's Pacemaker bans), `rounds` (the loop's other decisions) and `readiness` (when a wait is over).
 I/O: `store` (the bucket), `cloud` (other AWS APIs), `vpc_cache`, `node` (this machine), `packages` (apt), `waits`,
-`reporter`, `membership`, `cutover_tracker`, `route_repair`, `probe_records` and `migrations` (instances of earlier
-modules).
+`reporter`, `membership`, `identity` (restored instances), `cutover_tracker`, `route_repair`, `probe_records` and
+`migrations` (instances of earlier modules).
 `steps` carries a decision out, and `loop` joins everything.
 
 Every instance can write below hosts/ in the bucket, so nothing that is read from there may become code or a setting.

@@ -114,6 +114,10 @@ class Node:
             return metadata(f"network/interfaces/macs/{metadata('mac')}/vpc-{family}-cidr-blocks").split()
         return []
 
+    def location(self) -> tuple[str, str]:
+        """Return the VPC ID and the private IP of the primary ENI. Raise OSError if they are unknown."""
+        return metadata(f"network/interfaces/macs/{metadata('mac')}/vpc-id"), metadata("local-ipv4")
+
     # -- files
 
     def install_drop_ins(self) -> None:
@@ -125,8 +129,9 @@ class Node:
             run("systemctl", "daemon-reload")
 
     def load_report(self) -> Report:
+        """Return the saved report. It is another instance's if this one was launched from an image of a node."""
         file = STATE_DIR / "report.json"
-        return load(Report, file.read_bytes()) if file.exists() else Report(instance_id=self.instance.id)
+        return load(Report, file.read_bytes()) if file.exists() else Report()
 
     def save_report(self, report: Report) -> None:
         write_atomically(STATE_DIR / "report.json", dump(report))

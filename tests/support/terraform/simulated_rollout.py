@@ -91,6 +91,9 @@ class World:
         self._prefix = self._first_stack = ""
         self.outcome = ""  # of `apply`: "ready", or the reason for its failure
         self.lifecycle, self.is_peer_ready = model.PENDING_WAIT, True
+        self.instance_id = "i-1"
+        self.locations = {"i-1": ("vpc", "a.0")}  # the VPC and address of an instance. Others have a new address
+        self.group = "group"  # the one that Auto Scaling lists the instance in, or ""
         self.pending_at_configure: list[list[str]] = []  # one entry for each run of the playbook
         self._lock, self._run_folder = threading.Lock(), folder / "run"
         clock = SimpleNamespace(**vars(time))
@@ -125,7 +128,8 @@ class World:
     ) -> None:
         nodes = [
             {
-                "name": f"nat-{key}", "interface_id": f"eni-{key}", "private_ips": [f"{key}.1", f"{key}.2"],
+                "name": f"nat-{key}", "address": f"{key}.0", "interface_id": f"eni-{key}",
+                "private_ips": [f"{key}.1", f"{key}.2"],
                 "public_ip": own, "allocation_id": own, "route_table_ids": [f"rtb-{key}"], "client_cidrs": [],
             }
             for key, own in (("a", address), ("b", "eipalloc-b"))
@@ -284,8 +288,9 @@ class World:
             self._hook_at = self.now
         states = {"CompleteLifecycleAction": model.IN_SERVICE, "TerminateInstanceInAutoScalingGroup": model.TERMINATING}
         self.lifecycle = states.get(action, self.lifecycle)
+        member = {"AutoScalingGroupName": self.group, "LifecycleState": self.lifecycle}
         return {
-            "AutoScalingInstances": [{"AutoScalingGroupName": "group", "LifecycleState": self.lifecycle}],
+            "AutoScalingInstances": [member] if self.group else [],
             "AutoScalingGroups": [{"LaunchTemplate": {"Version": "2"}, "Instances": [{"InstanceId": "i-1"}]}],
         }
 
@@ -320,11 +325,14 @@ class Machine(node.Node):
 
     def __init__(self, world: World, store: Any) -> None:
         self._world, self._host, self._store = world, HOSTS[0], store
-        self.instance = launch.Instance("i-1", "t4g.small", "ami-1", None)
+        self.instance = launch.Instance(world.instance_id, "t4g.small", "ami-1", None)
         node.LAUNCH_VALUES_FILE.write_text(json.dumps({"image_id": "ami-1"}))  # as the user data does
 
     def target_lifecycle_state(self) -> str:
         return self._world.lifecycle.replace(model.PENDING_WAIT, model.IN_SERVICE)
+
+    def location(self) -> tuple[str, str]:
+        return self._world.locations.get(self.instance.id, ("vpc", "new.0"))
 
     def vpc_cidrs(self, family: str = "ipv4") -> list[str]:
         return self._world.cidrs if family == "ipv4" else self._world.ipv6_cidrs
