@@ -12,7 +12,7 @@ No I/O. PRIVATE to the collection.
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Literal
 
@@ -26,8 +26,10 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model impor
     host_access,
     reachability,
 )
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.cluster import Cluster
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.found import format_tags, is_live, tagged
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.reachability import is_public
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.wording import join_words
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources import (
     elastic_ips,
     iam_role,
@@ -39,6 +41,7 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources i
     vpc,
 )
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources.account import Account
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources.teardown_scope import describe_instance
 from ansible_collections.evernat.aws.plugins.plugin_utils._subnet_checks import address_problem, public_subnet_problem
 from ansible_collections.evernat.aws.plugins.plugin_utils._topics import alarm_topic_problem, topic_problem
 
@@ -59,7 +62,7 @@ def problems(account: Account, invalid: Collection[str] = ()) -> tuple[list[str]
     if conflicts := terraform.conflicts(cluster):
         return conflicts, []
     errors: list[str] = []
-    warnings = [*cluster.ignored_setting_warnings(), *cluster.bypass.warnings()]
+    warnings = [*cluster.ignored_setting_warnings(), *cluster.bypass.warnings(), *_restored_warnings(cluster)]
 
     def report(messages: Iterable[str], *depends_on: str) -> None:
         if not any(f"provision_{name}" in invalid for name in depends_on):
@@ -145,17 +148,41 @@ def _check_names(account: Account) -> Iterator[str]:
             )
     yield from iam_role.problems(account)
     yield from health.foreign_instance_problems(cluster)
-    live = [each for each in found["instances"] if is_live(each)]
-    host_enis = [each for each in cluster.interfaces if name_of(each) in (*cluster.host_names, *cluster.absent_names)]
-    shared = len(cluster.interfaces) - len(host_enis)
-    kinds = (live, cluster.addresses.owned, host_enis)
-    if shared > 1 or any(count > 1 for kind in kinds for count in Counter(map(name_of, kind)).values()):
+    if duplicates := [*_duplicates(cluster)]:
         yield (
-            f"More than one resource has the tag {pair_info.PAIR_TAG}={cluster.name}, so it is not clear which belongs"
-            " to the cluster. Remove the tag from the others."
-            f" Instances: {', '.join(each['InstanceId'] for each in live)};"
-            f" interfaces: {', '.join(cluster.interface_ids)}; Elastic IPs:"
-            f" {', '.join(each['PublicIp'] for each in cluster.addresses.owned)}."
+            f"More than one resource has the tag {pair_info.PAIR_TAG}={cluster.name} for the same purpose, for example"
+            f" after two runs of site at once: {'; '.join(duplicates)}. If one of them is your own, such as a restored"
+            " instance, remove that tag from it. If no client depends on the cluster yet, run teardown, which deletes"
+            " the others and releases the Elastic IPs, and then site. Otherwise keep the one of each that is in use,"
+            " and terminate, delete or release the rest."
+        )
+
+
+def _duplicates(cluster: Cluster) -> Iterator[str]:
+    """Describe each set of resources of which the cluster needs only one, with what shows that one is in use."""
+    routed = {route.target for route in cluster.clients.routes_to_cluster}
+    names: dict[str, list[str]] = defaultdict(list)
+    for each in cluster.found["instances"]:
+        if is_live(each) and cluster.has_profile(each):
+            attached = [eni["NetworkInterfaceId"] for eni in each.get("NetworkInterfaces", [])]
+            use = f" (with {', '.join(attached)})" if attached else ""
+            names[f"instances named {name_of(each)!r}"].append(each["InstanceId"] + use)
+    for each in cluster.interfaces:
+        is_of_host = name_of(each) in (*cluster.host_names, *cluster.absent_names)
+        use = " (has client routes)" if each["NetworkInterfaceId"] in routed else ""
+        names[f"ENIs named {name_of(each)!r}" if is_of_host else "ENIs"].append(each["NetworkInterfaceId"] + use)
+    for each in cluster.addresses.owned:
+        use = f" (on {each['NetworkInterfaceId']})" if each.get("NetworkInterfaceId") else ""
+        names[f"Elastic IPs named {name_of(each)!r}"].append(each["PublicIp"] + use)
+    return (f"the {purpose} are {join_words(ids)}" for purpose, ids in names.items() if len(ids) > 1)
+
+
+def _restored_warnings(cluster: Cluster) -> Iterator[str]:
+    for each in cluster.found.get("restored", ()):
+        yield (
+            f"{describe_instance(each)} has the cluster's tag, but none of its ENIs, so it is no node and is ignored."
+            f" If you restored it from a backup, remove the tag {pair_info.PAIR_TAG}, and give it another instance"
+            " profile and security group."
         )
 
 

@@ -66,6 +66,10 @@ READ_TIMEOUT_SECONDS = 300.0  # for all reads before the first change, and again
 RETRY_HINT = "Fix this and run teardown again. It removes the remaining resources, Elastic IPs last."
 UNREADABLE_MESSAGE = "{} could not be inspected, and nothing was changed: {}"
 BYPASS_NOTE = "The NAT gateway {} of a bypass stays. Once no route uses it, the playbook finish_bypass deletes it."
+RESTORED_HINT = (
+    "{} has the cluster's tag, but is no node, so teardown does not terminate it. Terminate it yourself, or stop it"
+    " from using the cluster's resources, and run teardown again"
+)
 # The resource modules, in the order in which their resources are removed after the instances.
 REMOVAL_ORDER = (
     routes,
@@ -145,7 +149,8 @@ def remove_rest(found: TeardownScope, before: TeardownScope) -> list[Step]:
 
 def blockers(found: TeardownScope) -> list[str]:
     """Return the reasons why the teardown would fail partway."""
-    return [text for kind in MODULES_WITH_BLOCKERS for text in kind.blockers(found)]
+    reasons = [text for kind in MODULES_WITH_BLOCKERS for text in kind.blockers(found)]
+    return reasons + [RESTORED_HINT.format(describe_instance(each)) for each in found.restored_dependents()]
 
 
 def summarize(found: TeardownScope) -> list[str]:
@@ -236,7 +241,9 @@ def discover(options: Mapping[str, Any], apis: Mapping[str, Any]) -> TeardownSco
         iam = _iam_resources(apis["iam"], f"{name}-{ec2.region()}", name)
     own, excluded = terraform.removable(own)
     kept = own.pop(PRIMARY_ENIS_KEY, [])
-    own["Instances"] = _own_instances(own["Instances"], [*own["NetworkInterfaces"], *kept], f"{name}-{ec2.region()}")
+    tagged_instances = own["Instances"]
+    own["Instances"] = _own_instances(tagged_instances, [*own["NetworkInterfaces"], *kept], f"{name}-{ec2.region()}")
+    restored = [each for each in tagged_instances if each not in own["Instances"]]
     if alarms.is_tagged(own["NetworkInterfaces"]):
         _steps, own[ALARMS_KEY] = execute(alarms.find(name), apis)
     profiles = [iam["profile"]["Arn"]] if iam.get("profile") else []
@@ -269,7 +276,15 @@ def discover(options: Mapping[str, Any], apis: Mapping[str, Any]) -> TeardownSco
         }
     )
     return TeardownScope(
-        name, tags, own, options["elastic_ips"], retained_interfaces=kept, terraform=excluded, **iam, **related
+        name,
+        tags,
+        own,
+        options["elastic_ips"],
+        retained_interfaces=kept,
+        restored=restored,
+        terraform=excluded,
+        **iam,
+        **related,
     )
 
 

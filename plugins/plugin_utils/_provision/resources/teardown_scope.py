@@ -68,6 +68,7 @@ class TeardownScope:
     role: AwsObject = field(default_factory=dict)
     profile: AwsObject = field(default_factory=dict)
     retained_interfaces: Sequence[AwsObject] = ()  # primary ENIs retained for replacement instances
+    restored: Sequence[AwsObject] = ()  # instances that have the cluster's tag, but are no nodes
     protected: Mapping[str, Sequence[str]] = field(default_factory=dict)  # protection attributes by instance ID
     all_tables: Sequence[AwsObject] = ()  # route tables of the VPCs in which the cluster has ENIs
     referring_groups: Sequence[AwsObject] = ()  # security groups whose rules reference one of the cluster's
@@ -104,6 +105,12 @@ class TeardownScope:
             if not (self.owns(interface) or is_deleted or interface["NetworkInterfaceId"] in kept):
                 found.append(interface)
         return found
+
+    def restored_dependents(self) -> list[AwsObject]:
+        """Return the restored instances that use the cluster's profile, security groups, placement group or VPC."""
+        users = {each["InstanceId"] for each in (*self.profile_users, *self.placed_instances)}
+        users |= {(each.get("Attachment") or {}).get("InstanceId") for each in self.foreign_interfaces()}
+        return [each for each in self.restored if each["InstanceId"] in users]
 
 
 def ec2(operation: str, **parameters: Any) -> Step:
