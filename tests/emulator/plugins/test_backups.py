@@ -199,7 +199,7 @@ def test_a_restored_instance_with_the_clusters_role_is_no_node(cluster: Gateways
     assert cluster.run("nat_pair_verify")["hosts"] == nodes
     update_images(cluster, REVISION)
     assert launched(cluster) == template
-    assert restored in cluster.refusal()
+    assert restored in " ".join(cluster.site()["warnings"])
 
     mark = cluster.aws.calls.mark()
     refusal = cluster.run("nat_pair_removal", name="nat", elastic_ips=[])["msg"]

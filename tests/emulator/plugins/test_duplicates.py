@@ -46,7 +46,7 @@ def test_teardown_removes_both_clusters(account: Gateways, monkeypatch: pytest.M
     message = account.refusal()
     assert "If no client depends on the cluster yet, run teardown" in message
     assert len(billed(account)) == 2 * count
-    assert all(each in message for each in billed(account))
+    assert [each for each in billed(account) if each not in message] == []
 
     assert not account.run("nat_pair_removal", name="nat", elastic_ips=[]).get("failed")
     assert billed(account) == set()
@@ -56,13 +56,17 @@ def test_teardown_removes_both_clusters(account: Gateways, monkeypatch: pytest.M
 
 def test_a_cluster_with_clients_keeps_what_is_in_use(account: Gateways, monkeypatch: pytest.MonkeyPatch) -> None:
     account.set(nat64=False)
-    account.build("floating_eni")
+    account.describe("floating_eni")
+    account.site()
+    account.start_nodes()
     wanted = billed(account)
     enis = {*account.aws.snapshot().interfaces}
     floating = account.eni("nat")
     active = instance(account, "nat-a")
-    [egress_ip] = {*account.public_addresses()}
     site_beside_another_run(account, monkeypatch)
+    for table in account.tables:
+        account.ec2.create_route(RouteTableId=table, DestinationCidrBlock="0.0.0.0/0", NetworkInterfaceId=floating)
+    [egress_ip] = {*account.public_addresses()}
     message = account.refusal()
     assert f"{floating} (has client routes)" in message
     assert f"{egress_ip} (on {floating})" in message

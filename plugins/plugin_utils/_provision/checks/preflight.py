@@ -51,6 +51,12 @@ MAX_LISTED_SUBNETS = 5  # in one message
 PRIVATE_SSH_HINT = (
     "To connect to the private IPs, list only private networks, or set ansible_host to evernat_private_ip."
 )
+DUPLICATES_HINT = (
+    "Two runs of site at once can create such duplicates. If one is your own resource, such as a restored instance,"
+    f" remove its tag {pair_info.PAIR_TAG}. If no client depends on the cluster yet, run teardown, which deletes the"
+    " cluster with its duplicates and releases their Elastic IPs, and then site. Otherwise keep the resources that are"
+    " in use, and terminate, delete or release their duplicates."
+)
 
 
 def problems(account: Account, invalid: Collection[str] = ()) -> tuple[list[str], list[str]]:
@@ -148,14 +154,11 @@ def _check_names(account: Account) -> Iterator[str]:
             )
     yield from iam_role.problems(account)
     yield from health.foreign_instance_problems(cluster)
-    if duplicates := [*_duplicates(cluster)]:
-        yield (
-            f"More than one resource has the tag {pair_info.PAIR_TAG}={cluster.name} for the same purpose, for example"
-            f" after two runs of site at once: {'; '.join(duplicates)}. If one of them is your own, such as a restored"
-            " instance, remove that tag from it. If no client depends on the cluster yet, run teardown, which deletes"
-            " the others and releases the Elastic IPs, and then site. Otherwise keep the one of each that is in use,"
-            " and terminate, delete or release the rest."
-        )
+    tag = f"{pair_info.PAIR_TAG}={cluster.name}"
+    duplicates = [f"More than one resource has the tag {tag} for one purpose: {each}." for each in _duplicates(cluster)]
+    yield from duplicates
+    if duplicates:
+        yield DUPLICATES_HINT
 
 
 def _duplicates(cluster: Cluster) -> Iterator[str]:
