@@ -33,7 +33,7 @@ WHOLE = {*PLAIN, "security_groups", "addresses", "vpcs", "subnets", "network_acl
 
 
 class Aws:
-    """Gives one answer to every call. asked: the filters of each, by what it describes."""
+    """Gives one answer to every call, except that for the primary ENIs. asked: the filters, by resource type."""
 
     meta = SimpleNamespace(region_name="eu-west-1")
 
@@ -44,7 +44,10 @@ class Aws:
 
     def __getattr__(self, operation: str) -> Any:
         def call(Filters: Any = (), **more: Any) -> Any:
-            self.asked[operation.removeprefix("describe_")] = {each["Name"]: each["Values"] for each in Filters}
+            filters = {each["Name"]: each["Values"] for each in Filters}
+            if "evernat:host" in str(filters):  # the primary ENIs, of which none is tagged
+                return {"NetworkInterfaces": []}
+            self.asked[operation.removeprefix("describe_")] = filters
             return collections.defaultdict(list, self._answer)
 
         return call
