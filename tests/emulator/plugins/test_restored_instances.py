@@ -184,6 +184,17 @@ def test_replacement_is_enabled_for_an_early_node_and_not_for_its_namesake(accou
     )
 
 
+def test_a_groups_instance_is_a_node_although_only_an_earlier_eni_has_the_tags(account: Gateways) -> None:
+    account.set(replace_hosts=True)
+    account.build("floating_eni")
+    enable_replacement(account)
+    primary = own(account, "describe_network_interfaces", "NetworkInterfaces", "nat-b host")
+    tags = [{"ResourceType": "network-interface", "Tags": primary["TagSet"]}]
+    account.ec2.create_network_interface(SubnetId=primary["SubnetId"], TagSpecifications=tags)
+    account.ec2.delete_tags(Resources=[primary["NetworkInterfaceId"]], Tags=[{"Key": "evernat:host"}])
+    assert listed_nodes(account) == live(account)
+
+
 def test_a_host_with_its_name_is_launched_beside_it(account: Gateways) -> None:
     account.describe("three_zones")
     hosts = account.variables["provision_hosts"]
