@@ -73,6 +73,7 @@ class Hosts:
         self.cluster = account.cluster
         self.wanted = account.cluster.wanted
         self._user_data = script
+        self._restored = [each["InstanceId"] for each in self.cluster.found.get("restored", ())]
         self._address = "PublicIpAddress" if has_public_address else "PrivateIpAddress"
         self.with_elastic_ip: set[str] = set()  # the hosts that get their public IP only after they are running
         self.spread: Sequence[str] = ()  # the hosts that launch in the placement group
@@ -93,13 +94,14 @@ class Hosts:
         named = {f"tag:{PAIR_TAG}": self.cluster.name, "tag:Name": name}
         if name in self.cluster.replacement.groups_by_host:
             ended = [each["InstanceId"] for each in self.cluster.found["instances"] if not is_live(each)]
-            started = yield from scaling_groups.relaunch(text, name, named, ended, self.wanted["timeout"])
+            ignored = [*ended, *self._restored]
+            started = yield from scaling_groups.relaunch(text, name, named, ignored, self.wanted["timeout"])
             if started:
                 return started
         # A concurrent run may have launched it since discovery.
         own = {**named, "iam-instance-profile.arn": self.profile_arn}
         existing = yield query("describe_instances", {**own, "instance-state-name": [*LIVE_STATES]})
-        if instances_in(existing):
+        if any(each["InstanceId"] not in self._restored for each in instances_in(existing)):
             return []
         wanted = {
             **launch_parameters(self._options(name, subnet, group, is_dry_run=False)),
@@ -171,7 +173,7 @@ class Hosts:
             return [each for each in instances_in(answer) if each["InstanceId"] in launched and not is_live(each)]
 
         def live(answer: AwsResponse) -> dict[str, AwsObject]:
-            own = [each for each in instances_in(answer) if is_live(each)]
+            own = [each for each in instances_in(answer) if is_live(each) and each["InstanceId"] not in self._restored]
             return {
                 name_of(each): each for each in own if each.get("IamInstanceProfile", {}).get("Arn") == self.profile_arn
             }
@@ -260,6 +262,7 @@ def problems(account: Account) -> Iterator[str]:
         yield (
             f"These instances have the cluster's tag, but are not in provision_hosts: {', '.join(unlisted)}. Set"
             " provision_hosts to the names that exist. To remove the last host of the list, set its state to absent."
+            f" If an instance is no node, such as one restored from a backup, remove its tag {PAIR_TAG}."
         )
     running = [name for name, each in cluster.instances.items() if each["State"]["Name"] == "running"]
     idle = [name for name in cluster.host_names if name not in running]
