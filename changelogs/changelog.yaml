@@ -1132,6 +1132,11 @@ releases:
       - An EKS address in the nodes' ``cluster_endpoint`` is refused, because every
         failover would go there. Remove it from the group ``evernat_hosts`` or from
         ``pair.yml``. It may stay in any other group.
+      - If your tags or the provider's ``default_tags`` have the key ``karpenter.sh/discovery``,
+        the cluster's security groups now get the value ``evernat:excluded`` for it.
+        Karpenter may then replace the nodes that have one of these groups. Before
+        you upgrade, check that your ``EC2NodeClass`` selects another group, and that
+        your workloads tolerate the replacement.
       - Over ``http://``, a node sends a webhook's token or password only to a private
         address or to one in its VPC, whatever the server's name. If a name such as
         ``hooks.internal`` resolves to a public address, the node drops the events
@@ -1168,6 +1173,8 @@ releases:
         no longer moves the Elastic IP back.
       - A playbook that imports ``verify``, ``switchover``, ``upgrade`` or ``trial``
         works with a ``--limit`` that selects only other hosts.
+      - A restored instance is no node, whatever its name. If it was renamed, ``teardown``
+        terminated it, and ``verify`` and ``nat_pair_info`` took it for a node.
       - An empty text means the default also for ``provision_instance_type``, ``provision_failover``,
         ``provision_client_cidrs`` and the others that refused it.
       - An instance no longer writes a lease for an Elastic IP that it has just lost.
@@ -1177,6 +1184,8 @@ releases:
         monitor may take ten minutes, instead of 20 s.
       - Check mode works on new instances, whose package lists are empty. It reports
         missing packages without running apt.
+      - Corosync does not start on an instance without a node's address, such as a
+        restored instance that has kept a node's host name.
       - Error messages name the cause for a misspelled ``provision_instance_type``,
         a missing ``cluster_egress_ip``, and the source/destination check of the floating
         ENI. Without ``cluster_egress_ip``, a URL that does not answer no longer passes
@@ -1200,20 +1209,35 @@ releases:
       - The playbook ``verify`` no longer reports that an admitted subnet has no internet
         because its route table is not listed. It warns if a network ACL blocks such
         a subnet.
+      - The test client of ``evernat trace`` keeps its address when you add a client
+        network, also on a replaced instance. A subnet with a lower address moved
+        it, so that an allow list in ``FORWARD`` made healthy nodes look broken. If
+        your rules block it, the message names its address.
       - Variables such as ``egress_allow`` are accepted if a later play's or another
         cluster's ``router_egress`` uses them.
       - With Elastic IP failover, a standby that had never been active or rebooted
         dropped the client packets that reached it. Until it had been active since
         its boot, it also counted the cluster's pings as martians. The upgrade corrects
         existing standbys.
+      - With Terraform, a restored instance no longer overwrites the report of the
+        node that it was copied from, attaches that node's ENI, or fails an ``apply``.
       - With the inventory of ``configure``, ``teardown`` and ``trial`` say that they
         do not support such a cluster.
       - Your own variables with names that other tools use too, such as a Kubernetes
         ``cluster_name`` or ``cluster_endpoint``, no longer stop ``site`` or the role
         ``provision``. The nodes no longer inherit an EKS or RDS endpoint from the
         group ``all``, and a bypass no longer takes its Region from such a ``cluster_region``.
+      - '``evernat status`` names the steps that a deployment leaves to you, for a
+        route to another target, an extra route to the cluster, a deleted route table
+        and a misplaced Elastic IP.'
+      - '``show_status.py`` takes the time from S3. With a late local clock, it showed
+        dead instances as healthy.'
+      - '``site`` associates a disassociated egress IP again with Elastic IP failover,
+        and turns off ``DeleteOnTermination`` of a floating ENI.'
       - '``site`` no longer restarts a node with an old Corosync key, or terminates
         one with ``state: absent``, that has taken over during the run.'
+      - '``site`` restores the cluster''s security group on every ENI that has lost
+        it, with both failover methods. It removes that ENI''s other groups.'
       - '``teardown``, ``switchover``, ``verify``, ``upgrade``, ``trial`` and ``to_nat_gateways``
         fail only on the variables that they use, and warn of other problems. An invalid
         ``router_conntrack`` or ``cluster_maintenance_window`` stopped them.'
@@ -1238,6 +1262,9 @@ releases:
         name, so an internal load balancer or a private DNS zone works. It warns about
         each such webhook, except on loopback. The Terraform module also has the warning
         in its output ``webhook_warnings``.
+      - A security group that you or AWS Firewall Manager add to the cluster's ENIs
+        is no longer drift, so it does not stop updates or switchovers. ``site`` leaves
+        it. ``terraform apply`` still removes it.
       - An Elastic IP failover writes the default routes along with the address, instead
         of one EC2 call later.
       - An egress allow list may contain blank lines, and ``HOST/*`` means the same
@@ -1255,13 +1282,25 @@ releases:
       - If the active instance loses its path to the internet, the failover begins
         about 10 s sooner. A fault of only that instance's path that lasts about 9
         s can now cause a failover, as with ``cluster_path_targets``.
+      - If the instance metadata cannot show a tag key, such as ``Cost Center``, instances
+        launch without tags in their metadata. An account default that enables these
+        tags prevented every launch and replacement. ``site`` also disables them on
+        a running instance before it adds such a key.
+      - T8i and T9g instances get unlimited CPU credits at their next launch, like
+        the other burstable families. So do the burstable instances of ``trial``.
+      - Terraform - a plan no longer passes the invalid route table ID ``none`` to
+        EC2.
       - Terraform - a sensitive route table ID, instance type, client CIDR or ``iam_path``,
         such as an SSM parameter, no longer causes a warning in every plan. ``route_table_ids``
         accepts sensitive IDs too.
+      - The error about resources with the same tags names only the duplicates, shows
+        which are in use, and explains how to remove the others.
       - The playbook ``configure`` and the roles ``router`` and ``cluster`` compare
         a changed ID, MAC address or private address of an ENI with EC2 before they
         change a node. A mistyped value used to take NAT down. Such a change now stops
         if EC2 does not answer.
+      - The playbook ``site`` warns of an instance that was restored from a node's
+        backup, and ignores it. It used to stop.
       - '``verify`` and ``configure`` name all IAM permissions that a recovery needs
         and the instances'' role lacks, in one warning. It includes ``ec2:DescribeInstanceStatus``,
         without which a node with a floating ENI does not start alone after both instances
@@ -1270,15 +1309,32 @@ releases:
         in a row, and a path failure costs a third less downtime. A forgotten file
         no longer ends an egress filter, and your own variables stop no playbook.
         No version has run on AWS yet.
+      security_fixes:
+      - 'Credentials in a play''s ``environment`` no longer reach the nodes under
+        the names ``AWS_ACCESS_KEY``, ``AWS_SECRET_KEY`` and ``AWS_SECURITY_TOKEN``.
+        If you have passed them that way to the role ``provision``, replace them:
+        ``sudo`` has logged them on the nodes, and the nodes'' images have those logs.'
+      - Terraform - with an enforcing egress filter, ``apply`` fails if it creates
+        ``::/0`` or another IPv6 route around the filter before the module's second
+        wait ends. Only the next plan was refused.
+      - The playbook ``bypass`` and ``tools/bypass.sh`` ask before clients leave AWS's
+        Automated Internet Firewall, if your botocore or AWS CLI supports it. The
+        playbook prefers gateways that this firewall inspects.
+      - The tag ``karpenter.sh/discovery`` no longer makes Karpenter give its nodes
+        the cluster's open security group, or that of ``trial``.
     fragments:
+    - account-tags-and-defaults.yml
     - configure.yml
     - explicit-filter-mode.yml
+    - groups.yml
     - protocol.yml
     - recovery.yml
+    - restored-instances.yml
     - settings.yml
     - speed.yml
     - state.yml
     - summary.yml
+    - test-client.yml
     - trial.yml
     - upgrade.yml
     - webhook-user-data-python.yml
@@ -1290,4 +1346,10 @@ releases:
     - description: (internal) Check that the report of a failover trial can be saved
       name: trial_report_check
       namespace: ''
+    plugins:
+      filter:
+      - description: (internal) List a node's client networks, beginning with those
+          of its test clients
+        name: router_probe
+        namespace: null
     release_date: '2027-01-10'
