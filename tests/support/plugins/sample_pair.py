@@ -72,6 +72,7 @@ def instance(host: str, number: int) -> dict[str, Any]:
         "SourceDestCheck": False,
         "Attachment": {"DeviceIndex": 0},
         "Association": {"PublicIp": f"203.0.113.{number}"},
+        "Groups": [{"GroupId": "sg-hosts"}],
     }
     return {
         "InstanceId": f"i-{host}",
