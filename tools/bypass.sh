@@ -33,6 +33,7 @@ CLUSTER=nat SUBNET=subnet-0123456789abcdef0 UNFILTERED=no # SUBNET is a public s
   firewall_of() { # the firewall endpoint, transit gateway or the like through which a subnet sends
     uplink_of "$1" | cut -s -f 3 | tr ' ' '\n' | awk '/^igw-/ {next} NF && seen++ == 0'
   }
+  # shellcheck disable=SC2317 # is_new_detour calls it
   goes_around() { # whether a subnet reaches the internet without $FIREWALLS. A firewall has an endpoint in each AZ.
     local own
     own=$(firewall_of "$1")
@@ -45,6 +46,7 @@ CLUSTER=nat SUBNET=subnet-0123456789abcdef0 UNFILTERED=no # SUBNET is a public s
   is_inspected() { # whether a subnet's traffic passes the Automated Internet Firewall, which is at the internet gateway
     [[ $INSPECTED == *"[$1]"* && $(firewall_of "$1") =~ ^(vpce-|$) ]]
   }
+  # shellcheck disable=SC2317 # is_new_detour calls it
   skips_inspection() { ! is_inspected "$1"; }
   is_new_detour() { # whether the test $1 holds for SUBNET, but not for the current target of some route
     local target subnet
