@@ -521,7 +521,10 @@ def test_a_key_in_the_settings_that_an_earlier_release_stored_is_replaced_by_the
     monkeypatch.setattr(node, "STATE_DIR", tmp_path)
     for name in ("metadata", "run", "unpack"):
         monkeypatch.setattr(node, name, lambda *arguments, **options: "")
-    store = SimpleNamespace(authkey=lambda: "of the bucket", collection=lambda version: b"")
+    monkeypatch.setattr(node.probe_records, "RECORD_FILE", tmp_path / "test-networks.json")
+    store = SimpleNamespace(
+        authkey=lambda: "of the bucket", collection=lambda version: b"", test_networks=lambda _: b""
+    )
     stored = config("ab", cluster_authkey="of the settings")
     node.Node("nat-a", store).configure(Target(stored, stored.variables, layout.describe([])))
     assert json.loads((tmp_path / "extra.json").read_text())["cluster_authkey"] == "of the bucket"
