@@ -43,12 +43,15 @@ CLUSTER=nat SUBNET=subnet-0123456789abcdef0 UNFILTERED=no # SUBNET is a public s
       *) [[ $FIREWALLS != *"$own"* ]] ;;
     esac
   }
-  is_inspected() { # whether a subnet's traffic passes the Automated Internet Firewall, which is at the internet gateway
-    [[ $INSPECTED == *"[$1]"* && $(firewall_of "$1") =~ ^(vpce-|$) ]]
+  is_inspected() { # whether the traffic of a subnet passes the Automated Internet Firewall, which is at the internet gateway
+    case $(firewall_of "$1") in
+      '' | vpce-*) [[ $INSPECTED == *"[$1]"* ]] ;;
+      *) return 1 ;;
+    esac
   }
   # shellcheck disable=SC2317 # is_new_detour calls it
   skips_inspection() { ! is_inspected "$1"; }
-  is_new_detour() { # whether the test $1 holds for SUBNET, but not for the current target of some route
+  is_new_detour() { # whether the given test holds for SUBNET, but not for the current target of some route
     local target subnet
     "$1" "$SUBNET" || return 1
     for target in $(echo "$ROUTES" | cut -d ' ' -f 3); do
