@@ -39,7 +39,7 @@ def test_the_reference_lists_each_report_field_and_shared_object() -> None:
     assert first_column(REFERENCE, "Report fields") == {field.name for field in dataclasses.fields(model.Report)}
     objects = {value for value in vars(store).values() if isinstance(value, str) and value.startswith("hosts/")}
     assert objects
-    assert objects <= first_column(REFERENCE, "Bucket objects")
+    assert {each.format("NAME") for each in objects} <= first_column(REFERENCE, "Bucket objects")
 
 
 def test_the_tasks_name_only_resources_and_outputs_that_exist() -> None:
