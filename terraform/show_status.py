@@ -51,6 +51,7 @@ def current_time(bucket: str) -> float:
     """Return the time according to S3, which accepts a local clock that is 15 minutes off.
 
     The CLI shows the header of the response only in its debug log. That log has secrets, so it is never printed.
+    This is a call of its own, because `read` must print the CLI's errors, which go to the same stream.
     """
     command = ["aws", "s3", "cp", f"s3://{bucket}/members.json", "-", "--debug"]
     try:

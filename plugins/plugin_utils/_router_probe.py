@@ -67,14 +67,20 @@ def plan(settings: Settings, records: Sequence[Any]) -> dict[str, Any]:
         services = [*_services(settings, name)]
         lines[version] = []
         for service in services:
-            earlier = record.get(service.key) or next(
-                (each[service.key] for each in known if each.get(service.key)), []
-            )
+            earlier = _recorded_networks(service, [record, *known])
             kept = [network for network in earlier if _belongs_to(network, service, services)]
             listed = list(dict.fromkeys([*kept[:1], *service.networks]))
             lines[version] += [f"{network} {service.address}" for network in listed]
             record[service.key] = list(dict.fromkeys([*earlier, *listed[:1]]))
     return {"record": record, **lines}
+
+
+def _recorded_networks(service: Service, records: Sequence[Record]) -> Sequence[str]:
+    """Return the service's networks from the first record that has any."""
+    for record in records:
+        if record.get(service.key):
+            return record[service.key]
+    return []
 
 
 def _services(settings: Settings, name: str) -> Iterator[Service]:

@@ -102,9 +102,9 @@ __router_stored_records: []
 __router_peer_records: >-
   {{ ansible_play_hosts | map('extract', hostvars, '__router_forward') | select('defined') | selectattr('address', 'defined')
      | selectattr('address', 'in', __router_wanted.hosts or [__router_wanted.sync_peer]) | map(attribute='test_networks') | list }}
-__router_probe: >-
-  {{ __router_wanted | evernat.aws.router_probe([__router_forward.test_networks] + __router_peer_records + __router_stored_records
-                                                if __router_forward.test_networks is defined else []) }}
+__router_all_records: "{{ [__router_forward.test_networks] + __router_peer_records + __router_stored_records }}"
+__router_has_read_records: "{{ __router_forward.test_networks is defined }}" # tasks/check_forward.yml reads them
+__router_probe: "{{ __router_wanted | evernat.aws.router_probe(__router_all_records if __router_has_read_records else []) }}"
 # Whether Terraform's hand_over is set. Its rollout passes the value, for tasks/check_forward.yml.
 __router_hands_over: false
 # Whether an enforcing egress filter stops the run. Terraform's plan has already shown that the variable is gone.

@@ -23,7 +23,7 @@
       - proto: tcp
         ports: ["{{ __trial_record_port }}"]
         cidr_ip: "{{ __trial_found.hosts | map(attribute='private_ip') | map('regex_replace', '$', '/32') | list }}"
-    tags: "{{ __trial_group_tags }}"
+    tags: "{{ __trial_launch.group_tags }}"
   register: __trial_group
   # The module fails if its first read of the new group is stale.
   until: __trial_group is succeeded
@@ -40,7 +40,7 @@
     state: running
     image_id: "{{ __trial_image_id }}"
     instance_type: "{{ __trial_type }}"
-    cpu_credit_specification: "{{ 'unlimited' if __trial_is_burstable else omit }}"
+    cpu_credit_specification: "{{ 'unlimited' if __trial_launch.is_burstable else omit }}"
     instance_initiated_shutdown_behavior: terminate
     user_data: "{{ lookup('ansible.builtin.template', 'server.sh.j2') }}"
     vpc_subnet_id: "{{ __trial_instances.instances[0].subnet_id }}"

@@ -11,7 +11,7 @@
     state: running
     image_id: "{{ __trial_image_id }}"
     instance_type: "{{ __trial_type }}"
-    cpu_credit_specification: "{{ 'unlimited' if __trial_is_burstable else omit }}"
+    cpu_credit_specification: "{{ 'unlimited' if __trial_launch.is_burstable else omit }}"
     instance_initiated_shutdown_behavior: terminate
     user_data: "{{ lookup('ansible.builtin.template', 'client.sh.j2') }}"
     vpc_subnet_id: "{{ item.subnet_id }}"

@@ -5,6 +5,9 @@
 from __future__ import annotations
 
 import json
+import re
+import shutil
+import subprocess
 from copy import deepcopy
 from pathlib import Path
 from unittest.mock import Mock
@@ -70,6 +73,32 @@ def test_a_restored_instance_changes_nothing(
     world.run()
     assert (world.objects, world.writes, world.outcome, local_change.mock_calls) == (objects, [], "", [])
     assert {each for each in world.calls if "GET" not in each} <= {"Auto Scaling: DescribeAutoScalingInstances"}
+
+
+@pytest.mark.skipif(not shutil.which("systemctl"), reason="needs systemd")
+def test_the_advice_to_a_restored_instance_leaves_no_unit_enabled(world: World, tmp_path: Path, capsys) -> None:
+    settle(world)
+    world.instance_id = "i-restored"
+    world.locations["i-restored"] = ("vpc", "new.0")
+    world.group = ""
+    world.begin_apply(token=2000)
+    world.run(10)
+    advice = re.search("`systemctl (.+?)`", capsys.readouterr().out)[1]
+
+    disk = tmp_path / "disk"
+    units = disk / "etc/systemd/system"
+    units.mkdir(parents=True)
+    user_data = (Path(node.__file__).parents[1] / "user-data.tftpl").read_text()
+    for name, text in re.findall(r"cat >/etc/systemd/system/(\S+) <<'END_OF_FILE'\n(.*?)END_OF_FILE", user_data, re.S):
+        (units / name).write_text(text)
+
+    def enabled_after(arguments: str) -> list[str]:
+        offline = [each for each in arguments.split() if not each.startswith("--")]
+        subprocess.run(["systemctl", f"--root={disk}", *offline], check=True, timeout=30)
+        return [link.name for link in units.glob("*.wants/*")]
+
+    assert enabled_after(re.search("^systemctl (.+)", user_data, re.M)[1]) == ["evernat-apply.timer"]
+    assert enabled_after(advice) == []
 
 
 @pytest.mark.parametrize("is_from_image", [True, False])

@@ -16,8 +16,11 @@ TOO_SMALL_PATTERN = "[.]nano$|^t1[.]"  # less than 1 GiB of memory
 
 def credit_option(*types: str) -> dict[str, dict[str, str]]:
     """Return the launch parameter for unlimited CPU credits. EC2 refuses it unless every type is burstable."""
-    is_burstable = all(re.search(BURSTABLE_PATTERN, each) for each in types)
-    return {"CreditSpecification": {"CpuCredits": "unlimited"}} if is_burstable else {}
+    return {"CreditSpecification": {"CpuCredits": "unlimited"}} if all(map(is_burstable, types)) else {}
+
+
+def is_burstable(instance_type: str) -> bool:
+    return bool(re.search(BURSTABLE_PATTERN, instance_type))
 
 
 def is_too_small(instance_type: str) -> bool:
