@@ -1146,6 +1146,9 @@ releases:
         If ``router_egress`` is unset or empty, ``site``, ``configure`` and the role
         ``router`` stop instead of removing the filter. To remove it, set ``router_egress:
         {mode: off}`` for one complete run. Terraform is not affected.'
+      - '``check_plan.py`` and ``show_status.py`` need Python 3.11 or later, like
+        the collection. If ``python3 --version`` is older, call them with a newer
+        interpreter. ``assess.py`` still works with Python 3.9.'
       - '``provision_system: ubuntu-22.04`` can no longer be deployed, because its
         Pacemaker cannot recover from a split brain. Build a new cluster, and move
         the clients as in "Change the topology" in the manual. The value does not
@@ -1328,6 +1331,7 @@ releases:
     - explicit-filter-mode.yml
     - groups.yml
     - protocol.yml
+    - python-311.yml
     - recovery.yml
     - restored-instances.yml
     - settings.yml
@@ -1351,5 +1355,9 @@ releases:
       - description: (internal) List a node's client networks, beginning with those
           of its test clients
         name: router_probe
+        namespace: null
+      - description: (internal) Return the launch values for the test instances of
+          a failover trial
+        name: trial_launch
         namespace: null
     release_date: '2027-01-10'

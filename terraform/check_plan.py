@@ -20,6 +20,10 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
+if sys.version_info < (3, 11):  # noqa: UP036 (an older one could fail with the exit code of an unsafe plan)
+    print(f"This is Python {sys.version.split()[0]}. Run check_plan.py with Python 3.11 or later.", file=sys.stderr)
+    sys.exit(2)
+
 HERE = Path(__file__).resolve().parent
 # Make the packages plan_check and _evernat_core importable, without writing into the checkout.
 sys.path += [str(HERE), str(HERE.parent / "plugins/module_utils")]

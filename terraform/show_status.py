@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Show the status of every instance of a Terraform cluster, without a login. Needs Python 3.9 and the AWS CLI.
+"""Show the status of every instance of a Terraform cluster, without a login. Needs Python 3.11 and the AWS CLI.
 
     show_status.py BUCKET [--json]
 
@@ -65,7 +65,7 @@ def current_time(bucket: str) -> float:
 def summarize(name: str, report: Json, now: float) -> Json:
     """Return an instance's entry. A stale report says nothing about the present, so its role is left out."""
     updated = report.get("updated")
-    age = round(now - datetime.fromisoformat(updated.replace("Z", "+00:00")).timestamp()) if updated else None
+    age = round(now - datetime.fromisoformat(updated).timestamp()) if updated else None
     is_stale = report.get("expires", 0) <= now
     current = {} if is_stale else report
     hosts = current.get("status", {}).get("hosts") or ()
@@ -137,6 +137,9 @@ def _utc(at: float) -> str:
 
 
 def main() -> int:
+    if sys.version_info < (3, 11):  # noqa: UP036 (an older one could fail with the exit code of a warning)
+        print(f"This is Python {sys.version.split()[0]}. Run this script with Python 3.11 or later.", file=sys.stderr)
+        return UNKNOWN
     parser = argparse.ArgumentParser(description="Show the status of every instance of a Terraform cluster.")
     parser.add_argument("bucket", help="the module's output bucket")
     parser.add_argument("--json", action="store_true", help="print a list with an object for each instance")

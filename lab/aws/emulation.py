@@ -11,7 +11,7 @@ import sys
 
 from lab.aws import patching
 
-MOTO_VERSION = "5.2.7"
+MOTO_VERSION = "5.2.8"
 
 # EC2 checks key pairs, images and instance types; moto only when told to, at import.
 SWITCHES = {

@@ -1,8 +1,7 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Test that the scripts that users run alone, for example in CloudShell, work with Python 3.9."""
+"""Test the scripts that users run alone with Python 3.9: the assessment works, and the others name the minimum."""
 
-import json
 import shutil
 import subprocess
 import sys
@@ -12,7 +11,6 @@ from pathlib import Path
 import pytest
 
 from lab import ROOT
-from lab.benchmark.growth import large_plan
 
 # Run a script with --help, and print the files that it has imported.
 LIST_IMPORTS = """
@@ -27,11 +25,11 @@ WITHOUT_BOTO3 = """
 import sys, unittest.mock
 sys.modules.update(dict.fromkeys(["boto3", "botocore.config", "botocore.exceptions"], unittest.mock.Mock()))
 """
-SCRIPTS = ["terraform/check_plan.py", "terraform/show_status.py", "tools/assess.py"]
+ASSESSMENT = "tools/assess.py"
 
 
-def output_of(*command, **options):
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=300, **options)
+def output_of(*command):
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=300)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
 
@@ -44,21 +42,20 @@ def python39():
     pytest.skip("needs Python 3.9")
 
 
-@pytest.mark.parametrize("script", SCRIPTS)
-def test_ruff_checks_each_imported_file_for_python_39(script):
-    imported = [Path(line) for line in output_of(sys.executable, "-c", LIST_IMPORTS, script).splitlines()]
+def test_ruff_checks_each_file_of_the_assessment_for_python_39():
+    imported = [Path(line) for line in output_of(sys.executable, "-c", LIST_IMPORTS, ASSESSMENT).splitlines()]
     own = {file for file in imported if file.is_relative_to(ROOT) and not file.is_relative_to(sys.prefix)}
-    patterns = tomllib.loads((ROOT / "ruff.toml").read_text())["per-file-target-version"]
-    listed = output_of("bash", "-c", f"echo {' '.join(patterns)}").split()
-    assert {ROOT / script, *own} <= {ROOT / file for file in listed}
+    versions = tomllib.loads((ROOT / "ruff.toml").read_text())["per-file-target-version"]
+    assert {ROOT / ASSESSMENT, *own} == {ROOT / file for file, version in versions.items() if version == "py39"}
 
 
-@pytest.mark.parametrize("script", SCRIPTS)
-def test_each_script_starts(python39, script):
-    assert "usage:" in output_of(python39, "-B", "-c", WITHOUT_BOTO3 + LIST_IMPORTS, script)
+def test_the_assessment_starts(python39):
+    assert "usage:" in output_of(python39, "-B", "-c", WITHOUT_BOTO3 + LIST_IMPORTS, ASSESSMENT)
 
 
-def test_a_plan_gets_the_same_verdict(python39):
-    plan = json.dumps(large_plan.plan(300, 3))
-    old, new = (output_of(each, "-B", SCRIPTS[0], "--state-only", input=plan) for each in (python39, sys.executable))
-    assert old == new != ""
+@pytest.mark.parametrize(("script", "no_verdict"), [("terraform/check_plan.py", 2), ("terraform/show_status.py", 3)])
+def test_the_other_scripts_name_the_minimum_and_give_no_verdict(python39, script, no_verdict):
+    done = subprocess.run([python39, "-B", script], cwd=ROOT, input="", capture_output=True, text=True, timeout=60)
+    assert (done.returncode, done.stdout) == (no_verdict, "")
+    assert done.stderr.startswith("This is Python 3.9.")
+    assert done.stderr.endswith("with Python 3.11 or later.\n")

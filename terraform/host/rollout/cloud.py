@@ -144,7 +144,7 @@ class Cloud:
         if not condition or not url:
             return None
         status = condition["ResourceStatus"]
-        since = datetime.fromisoformat(condition["Timestamp"].replace("Z", "+00:00")).timestamp()
+        since = datetime.fromisoformat(condition["Timestamp"]).timestamp()
         return WaitCondition(
             condition["StackId"], status == "CREATE_IN_PROGRESS", status == "CREATE_FAILED", url, since
         )

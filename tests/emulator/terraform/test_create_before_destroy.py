@@ -38,7 +38,6 @@ class Caller:
     extra: str
     tables: dict[str, dict[str, int]]
     arguments: dict[str, Any] = field(default_factory=dict)
-    loses_flag: bool = False  # Terraform 1.5 drops the flag from the state of each resource that it changes
 
     def write(self, **moves: str) -> None:
         """Write the configuration, with a `moved` block for each route that changes from a key to a value."""
@@ -76,8 +75,6 @@ class Caller:
             for number in own.values()
             for destination in (DEFAULT_ROUTE, NAT64_PREFIX)
         }
-        if self.loses_flag:
-            self.root.apply("-refresh-only")
         created = [each for each in self.root.aws.calls.mutating(mark) if each.action == "CreateStack"]
         return [each.params["StackName"].rpartition("-")[2] for each in created]
 
@@ -152,7 +149,7 @@ class TestWithTheFlag:
                 except Missing as why:
                     pytest.skip(str(why))
             tables = {"a": {"web": 0, "db": 3}, "b": {"web": 1}, "c": {"web": 2}}
-            caller = Caller(root, create_network(root), extra, tables, loses_flag=extra == DEPENDS_ON_MODULE)
+            caller = Caller(root, create_network(root), extra, tables)
             root.use_module(LAST_RELEASE)
             caller.write()
             caller.succeeds()
@@ -194,6 +191,9 @@ class TestWithTheFlag:
         caller.root.apply()
         caller.tables["b"] = {"web": 1}
         caller.write()
+        if caller.extra == DEPENDS_ON_MODULE:  # Terraform keeps the flag in its state, so it has no cycle
+            caller.succeeds()
+            return
         mark = caller.root.aws.calls.mark()
         assert "Error: Cycle" in caller.root.apply(codes=(1,))
         assert caller.root.aws.calls.mutating(mark) == []

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the module with HashiCorp's Terraform, whose functions differ in places. All other tests use OpenTofu."""
+"""Run the module with HashiCorp's Terraform, whose functions differ in places. Most other tests use OpenTofu."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 
 from lab.aws.settings import DEBIAN_13_ARM_AMI
-from tests.support.terraform.deployment import Deployment, deployment
-from tests.support.terraform.tofu import Missing, Tofu, copy_module
+from tests.support.terraform.deployment import Deployment, Expression, deployment
+from tests.support.terraform.tofu import OLDEST_TERRAFORM, Missing, Tofu, copy_module
 
 SETTINGS = {
     "router_conntrack": {"nf_conntrack_max": 99999},
@@ -61,3 +61,26 @@ def test_a_cluster_is_created_and_destroyed_after_its_image_is_withdrawn(root: D
     assert "There is no AMI" in error
     root.destroy()
     assert root.leftovers() == {}
+
+
+@pytest.mark.slow
+def test_the_oldest_terraform_creates_and_destroys_a_cluster(installed: None, tmp_path: Path) -> None:
+    """The inputs have unknown values, which its `try` handles differently."""
+    copy_module(tmp_path)
+    with deployment(tmp_path) as root:
+        try:
+            root.tofu = root.tofu.as_terraform(OLDEST_TERRAFORM)
+        except Missing as why:
+            pytest.skip(str(why))
+        unknown = Expression("terraform_data.later.output")
+        cluster = {
+            "zones": root.create_network().zones("a"),
+            "failover": "elastic_ip",
+            "tags": {"karpenter.sh/discovery": unknown},
+            "settings": {**SETTINGS, "monitoring_webhook_token": unknown, "monitoring_webhook": "https://a.example"},
+        }
+        root.write('resource "terraform_data" "later" {\n  input = "shop"\n}\n', nat=cluster)
+        root.apply()
+        assert root.tofu.changes() == ""
+        root.destroy()
+        assert root.leftovers() == {}

@@ -27,7 +27,8 @@ from lab.hosts.image import cache_root, locked
 PACKAGES = ("opentofu=1.11", "terraform-provider-aws=6.46")
 TFLINT, CHECKOV, TRIVY = "tflint=0.62", "checkov==3.4.20", "trivy=0.70"
 AWS_CLI = "awscli==1.46.3"
-TERRAFORM = "terraform=1.5.7"
+TERRAFORM = "terraform=1.15"
+OLDEST_TERRAFORM = "terraform=1.5.7"  # the module also accepts 1.4, which no test runs
 MODULE_DIRECTORIES = ("agent", "meta", "playbooks", "plugins", "roles", "terraform")
 PROVIDER = "plugins/registry.terraform.io/hashicorp/aws/*/*/terraform-provider-aws*"
 INSTALL_SECONDS, COMMAND_SECONDS = 1800.0, 3000.0
@@ -50,9 +51,9 @@ def install() -> Path:
     return _from_conda_forge("OpenTofu", PACKAGES)
 
 
-def install_terraform() -> Path:
+def install_terraform(release: str = TERRAFORM) -> Path:
     """Return HashiCorp's program. Raise Missing if it cannot be installed."""
-    return _from_conda_forge("Terraform", (TERRAFORM,)) / "bin/terraform"
+    return _from_conda_forge("Terraform", (release,)) / "bin/terraform"
 
 
 def install_tflint() -> Path:
@@ -169,10 +170,10 @@ class Tofu:
         actions = {each["address"]: each["change"]["actions"] for each in json.loads(shown).get("resource_changes", [])}
         return {address: each for address, each in actions.items() if each not in (["no-op"], ["read"])}
 
-    def as_terraform(self) -> Tofu:
+    def as_terraform(self, release: str = TERRAFORM) -> Tofu:
         """Return HashiCorp's program, with the same folder and provider. Raise Missing if it cannot be installed."""
         attach = self._environment["TF_REATTACH_PROVIDERS"].replace("opentofu.org", "terraform.io")
-        program = [*self._program[:-1], str(install_terraform())]
+        program = [*self._program[:-1], str(install_terraform(release))]
         return Tofu(program, self.folder, {**self._environment, "TF_REATTACH_PROVIDERS": attach})
 
     def provider_variables(self) -> dict[str, str]:
