@@ -736,175 +736,189 @@ releases:
   0.8.0:
     changes:
       breaking_changes:
-      - A ``router_sync_port`` that is no port, or that collides with Corosync's UDP
-        ports 5405 and 5406, is refused. So is a ``monitoring_region`` that is no
-        Region's name, if CloudWatch is used. Correct the value, or remove it.
-      - A blank value in ``provision_tags`` or ``trial_tags`` is written as empty
-        text, and ``site`` corrects existing tags. A blank value in ``provision_vpc_tags``,
-        ``provision_subnet_tags`` or ``provision_route_table_tags`` matches empty
-        text. If you depend on the text ``None``, write ``"None"``.
-      - A run that lacks a node, because of ``--limit`` or because the node is unreachable,
-        refuses to change Corosync's key, timers or nodes, the routing table, the
-        rule priority or replication, to turn on fencing, and to generate a key. Make
-        such a change in a run with all nodes. Terraform's rollout is not affected.
-      - A webhook's token or password is refused with ``http://`` to a public name
-        or address. Use ``https://``, or the server's private IP address.
-      - Every duration and count has a range, which the settings reference states.
-        Before you upgrade, correct a value of 0 or less in ``cluster_monitor_interval``,
-        ``cluster_start_timeout``, ``cluster_stop_timeout``, ``cluster_timeout``,
-        ``cluster_boot_timeout`` or ``provision_timeout``. Replace a negative ``cluster_consensus``,
-        ``cluster_failure_timeout``, ``cluster_migration_threshold`` or ``cluster_knet_ping``
-        entry with 0. Lower a ``cluster_stickiness`` above 249998, which prevented
-        switchovers. With Terraform, ``apply`` fails with the setting's name, and
-        the instances keep their last working release and settings.
-      - From 0.4.0 - An instance that was offline during the upgrade may not rejoin
-        until you restart Corosync, which can leave a link unused after failed path
-        MTU discovery. A connection that the old egress filter accepted can stay open
-        after you remove its name, if that name resembles a listed one.
-      - From 0.4.0 or earlier - For NAT64, add ``ec2:AssignIpv6Addresses`` and ``ec2:UnassignIpv6Addresses``
-        to the operator's policy.
-      - From 0.6.0 or earlier - End a bypass before you upgrade, if you can. Those
-        versions did not record its routes. To redirect one that uses your own gateways,
-        pass ``-e @pair.yml``, and name any unlisted tables in ``bypass_route_table_ids``.
-        Instances of 0.5.0 or earlier take the routes back from a bypass in a failover,
-        so stop them for its duration.
-      - In enforce mode, an entry of ``router_egress`` with a path or query is refused,
-        because it allowed the whole host. Remove the path, or use a host name of
-        its own, such as a bucket's.
-      - In your own playbooks, replace the entry point ``input`` of the role ``cluster``
-        with ``check_settings``, and the modules and filters under "Removed Features"
-        as described there.
-      - Terraform - If a resource with ``create_before_destroy`` depends on the module,
-        giving a route table another key or zone needs a ``moved`` block. Without
-        one, ``apply`` fails with ``RouteAlreadyExists``, and the table keeps its
-        route. It could succeed and leave the table without a route. If your last
-        ``apply`` with an earlier release failed while it deleted a route, apply until
-        the plan is empty before you upgrade.
-      - Terraform - The module requires AWS provider 5.42 or later, which never lets
-        two resources manage one route. If your lock file has an earlier version,
-        run ``terraform init -upgrade``.
-      - Terraform - ``plan`` refuses ``cluster_authkey``, ``router_sync_address``
-        and ``router_sync_peer`` in ``settings``, which had no effect. Remove them.
-        The cluster keeps its key.
-      - Terraform - ``plan`` refuses ``router_client_cidrs``, ``cluster_eip_allocation_id``,
-        ``cluster_security_group_ids`` and ``cluster_hosts_replaced`` in ``settings``,
-        which were ignored or contradicted the module's resources. Remove them, and
-        list the clients in the input ``client_cidrs``. ``cluster_fencing`` is now
-        also refused as ``AWS``. Remove it.
-      - Terraform - ``plan`` refuses tags that leave no room for those of a failover
-        or a bypass. Most clusters can have 44, including the provider's ``default_tags``.
-        Remove as many as the error says. Also rename any key that begins with ``aws:``,
-        or that the cluster sets itself, such as ``evernat:pair``.
-      - The Terraform module's plan refuses an invalid value or a Jinja expression
-        in ``cluster_repair_drift``, ``cluster_session_manager``, ``monitoring_cloudwatch_namespace``
-        and ``monitoring_topic_arn``, because the instances' IAM policy depends on
-        them. Write the value itself, or use a Terraform expression.
-      - 'The egress filter''s enforce mode is refused if a client route table has
-        a route for ``::/0``, another IPv6 route to the internet such as ``2000::/3``,
-        or ``64:ff9b::/96`` to another NAT. Delete the route, or add ``ipv6: unfiltered``
-        to ``router_egress``. If Terraform manages the route, delete it first with
-        ``apply -target``. Remove the key ``ipv6`` before a rollback.'
-      - The health check removes rules that you add to an ``evernat-*`` chain of iptables.
-        Move them to ``FORWARD`` or to a chain of your own.
-      - The nodes of a cluster must agree on the variables that determine their IAM
-        role, such as ``monitoring_topic_arn``, and on those that they share, such
-        as ``cluster_token``. Move these from ``host_vars`` to a group. In the former,
-        use no facts of the nodes.
-      - The playbook ``site`` refuses a ``provision_elastic_ips`` whose positions
-        have shifted because an instance lost or regained its route tables, if that
-        would release an egress IP. List the egress IP of each instance that has route
-        tables.
-      - The playbooks wait one minute instead of five for a node that refuses the
-        SSH key. Only ``site`` still waits five, for a new instance with ``provision_user_data``.
-        If your own user data or image installs the key later than that, let it finish
-        before you run ``configure`` or ``site``.
-      - The role ``provision`` refuses to move a route table to another egress IP.
-        Run the playbook ``site`` for that change.
-      - 'The role ``provision`` refuses to replace a working route or egress IP before
-        the nodes are configured, and its entry point ``routes`` refuses unless a
-        node forwards. Set ``provision_put_routes: false``, and run ``tasks_from:
-        routes`` after the roles ``router`` and ``cluster``, in the same run.'
-      - 'The roles ``provision``, ``router`` and ``cluster`` refuse the strategies
-        ``free`` and ``host_pinned``, and the last two also a ``serial`` that separates
-        the nodes of a cluster. Use ``strategy: linear``, and remove ``serial``.'
-      - They also refuse a ``provision_`` variable that is set only for the nodes.
-        Delete it, or move it to ``evernat_pairs``.
-      - Upgrade the nodes with ``site``, ``configure`` or ``apply`` before you run
-        another playbook. ``switchover`` and ``upgrade`` need ``evernat move``, which
-        0.1.0 lacks, and ``trial`` cannot pass the egress filter of 0.4.0.
-      - With ``provision_network``, ``site`` refuses another working default route
-        in the private table, instead of replacing it. To keep the route, replace
-        ``provision_network`` with ``provision_subnet_id`` and the route tables that
-        lead to the cluster. To replace it, set ``provision_replace_default_routes``.
-      - 'With a floating ENI and ``router_firewall: iptables``, your ``DROP`` and
+      - '**1. Can stop traffic: check these first**
+
+
+        - With a floating ENI and ``router_firewall: iptables``, your ``DROP`` and
         ``REJECT`` rules in ``FORWARD`` start to apply to the clients. Before you
         upgrade, review ``iptables -S`` on each instance, and ``ip6tables -S`` with
         NAT64. The upgrade is refused before any instance changes if the active node''s
         rules would block ``evernat trace``. Remove or narrow the rule, or add the
-        message''s rule for the test client to your allow list.'
-      - You can roll back only to the previous release, 0.7.3. Follow "Rollback" in
-        ``docs/upgrading.md``.
-      - '``site`` and ``configure`` refuse a ``cluster_egress_ip`` that is not an
-        IPv4 address, and ``site`` a ``provision_topic_arn`` that is not a topic''s
-        ARN. Correct the value, or remove the setting.'
-      - '``site`` and the role ``provision`` refuse a ``router_``, ``cluster_`` or
+        message''s rule for the test client to your allow list.
+
+        - The health check removes rules that you add to an ``evernat-*`` chain of
+        iptables. Move them to ``FORWARD`` or to a chain of your own.
+
+        - With Terraform, if a resource with ``create_before_destroy`` depends on
+        the module, giving a route table another key or zone needs a ``moved`` block.
+        Without one, ``apply`` fails with ``RouteAlreadyExists``, and the table keeps
+        its route. It could succeed and leave the table without a route. If your last
+        ``apply`` with an earlier release failed while it deleted a route, apply until
+        the plan is empty before you upgrade.
+
+        - An unattended bypass can now stop. The playbook asks before clients go around
+        a firewall endpoint, transit gateway or VPN through which the cluster sends,
+        and stops without a terminal. To allow that, pass ``-e bypass_unfiltered=true``.
+        If you already pass it for the egress filter, it accepts this too.
+
+        - ``tools/bypass.sh`` stops before any change if clients would go around an
+        enforcing egress filter or a firewall. To accept that, set ``UNFILTERED=yes``
+        beside ``CLUSTER`` and ``SUBNET``. Update the copies in your runbooks.
+
+        - From 0.6.0 or earlier, end a bypass before you upgrade, if you can. Those
+        versions did not record its routes. To redirect one that uses your own gateways,
+        pass ``-e @pair.yml``, and name any unlisted tables in ``bypass_route_table_ids``.
+        Instances of 0.5.0 or earlier take the routes back from a bypass in a failover,
+        so stop them for its duration.'
+      - '**2. Everyone**
+
+
+        - Upgrade the nodes with ``site``, ``configure`` or ``apply`` before you run
+        another playbook. ``switchover`` and ``upgrade`` need ``evernat move``, which
+        0.1.0 lacks, and ``trial`` cannot pass the egress filter of 0.4.0.
+
+        - ``site``, ``configure`` and Terraform keep a Pacemaker ban, such as one
+        from ``crm_resource --ban`` or ``--move``, and fail while it leaves the cluster
+        without a standby. If ``evernat status`` reports ``by-hand``, run the command
+        that it prints before you upgrade.
+
+        - The egress filter''s enforce mode is refused if a client route table has
+        a route for ``::/0``, another IPv6 route to the internet such as ``2000::/3``,
+        or ``64:ff9b::/96`` to another NAT. Delete the route, or add ``ipv6: unfiltered``
+        to ``router_egress``. If Terraform manages the route, delete it first with
+        ``apply -target``. Remove the key ``ipv6`` before a rollback.
+
+        - You can roll back only to the previous release, 0.7.3. Follow "Rollback"
+        in ``docs/upgrading.md``.
+
+        - From 0.4.0, an instance that was offline during the upgrade may not rejoin
+        until you restart Corosync, which can leave a link unused after failed path
+        MTU discovery. A connection that the old egress filter accepted can stay open
+        after you remove its name, if that name resembles a listed one.
+
+        - From 0.4.0 or earlier, NAT64 needs ``ec2:AssignIpv6Addresses`` and ``ec2:UnassignIpv6Addresses``
+        in the operator''s policy.'
+      - '**3. Users of Terraform**
+
+
+        - The module requires AWS provider 5.42 or later, which never lets two resources
+        manage one route. If your lock file has an earlier version, run ``terraform
+        init -upgrade``.
+
+        - ``check_plan.py`` refuses a plan that moves clients or can disrupt a NAT
+        if the AWS CLI is missing, as it does if the CLI fails. Install the AWS CLI,
+        or pass ``--state-only``.'
+      - '**4. Users of the playbooks**
+
+
+        - ``site`` and the role ``provision`` refuse a ``router_``, ``cluster_`` or
         ``monitoring_`` variable that is set for ``evernat_pairs`` or ``localhost``
         and that the nodes do not get. It had no effect on them. Delete it, or move
         it to ``evernat_hosts``, which turns it on. Try a ``router_egress`` that you
-        move in monitor mode first. The same value in both groups still works.'
-      - '``site`` refuses a variable in ``group_vars`` or ``host_vars`` that Ansible
-        does not read for it: those in the working directory, or beside a playbook
-        that imports ``site``. Delete the variable, or move these folders beside your
-        inventory.'
-      - '``site``, ``configure`` and the role ``router`` refuse filter settings that
-        are not in ``router_egress``, such as unindented keys, ``egress`` or ``router_egress_mode``.
-        Move them there. If such a variable is your own, rename it, or set ``router_egress:
-        {mode: off}`` if you use no filter. ``site`` also refuses a filter that is
-        set only for the cluster''s inventory host. Move it to the group ``evernat_hosts``.'
-      - '``site``, ``verify``, ``switchover`` and ``upgrade`` fail if ``--limit``
-        selects a cluster without its nodes. Write ``--limit ''nat-1a*''``. To check
-        only the AWS resources, run the role ``provision`` with ``tasks_from: verify``.'
-      - '``teardown`` does not terminate an instance that only has the cluster''s
+        move in monitor mode first. The same value in both groups still works. The
+        same applies to a filter that is set only for the cluster''s inventory host.
+
+        - A blank value in ``provision_tags`` or ``trial_tags`` is written as empty
+        text, and ``site`` corrects existing tags. A blank value in ``provision_vpc_tags``,
+        ``provision_subnet_tags`` or ``provision_route_table_tags`` matches empty
+        text. If you depend on the text ``None``, write ``"None"``.
+
+        - The playbooks wait one minute instead of five for a node that refuses the
+        SSH key. Only ``site`` still waits five, for a new instance with ``provision_user_data``.
+        If your own user data or image installs the key later than that, let it finish
+        before you run ``configure`` or ``site``.
+
+        - ``teardown`` does not terminate an instance that only has the cluster''s
         tags, such as one restored from a backup. If that instance uses the cluster''s
-        security group, instance profile or VPC, terminate or move it first.'
-      - '``verify``, and the playbooks that begin with it, fail if ``--limit`` selects
-        no cluster. ``site``, ``teardown``, ``bypass``, ``finish_bypass`` and ``to_nat_gateways``
-        do so unless it selects unrelated hosts. These runs did nothing, and exited
-        with 0. Add the cluster''s host, or ``localhost``.'
-      - bypass - asks before clients go around a firewall endpoint, transit gateway
-        or VPN through which the cluster sends, and stops without a terminal. To allow
-        that in an unattended bypass, pass ``-e bypass_unfiltered=true``. If you already
-        pass it for the egress filter, it accepts this too.
-      - check_plan.py - refuses a plan that moves clients or can disrupt a NAT if
-        the AWS CLI is missing, as it does if the CLI fails. Install the AWS CLI,
-        or pass ``--state-only``.
-      - check_plan.py - refuses an association or attachment whose target the plan
-        does not show, if that could be a NAT. Write the ID itself, apply its source
-        first with ``-target``, or add a data source ``aws_eip`` for an address outside
-        the state.
-      - check_plan.py - refuses every change that can take a NAT's address, association
-        or attachment, or stop its instance, while a route leads to it. This includes
-        in-place updates, replacements, and new resources that take the address or
-        the ENI. Move the routes first, or leave that change out of the step.
-      - eni_move - An empty or malformed ID is an error in every option and state,
+        security group, instance profile or VPC, terminate or move it first.
+
+        - Runs that did nothing because of ``--limit``, and exited with 0, now fail.
+        ``site``, ``verify``, ``switchover`` and ``upgrade`` need a cluster and its
+        nodes, so write ``--limit ''nat-1a*''``. ``teardown``, ``bypass``, ``finish_bypass``
+        and ``to_nat_gateways`` need the cluster''s host, or ``localhost``. These
+        four and ``site`` accept a limit that selects only unrelated hosts. To check
+        only the AWS resources, run the role ``provision`` with ``tasks_from: verify``.'
+      - '**5. Authors of their own playbooks**
+
+
+        - In your own playbooks, replace the entry point ``input`` of the role ``cluster``
+        with ``check_settings``, and the modules and filters under "Removed Features"
+        as described there.
+
+        - The role ``provision`` refuses to replace a working route or egress IP before
+        the nodes are configured, and its entry point ``routes`` refuses unless a
+        node forwards. Set ``provision_put_routes: false``, and run ``tasks_from:
+        routes`` after the roles ``router`` and ``cluster``, in the same run.
+
+        - The role ``provision`` refuses to move a route table to another egress IP.
+        Run the playbook ``site`` for that change.
+
+        - The roles ``provision``, ``router`` and ``cluster`` refuse the strategies
+        ``free`` and ``host_pinned``, and the last two also a ``serial`` that separates
+        the nodes of a cluster. Use ``strategy: linear``, and remove ``serial``.
+
+        - ``eni_move``: an empty or malformed ID is an error in every option and state,
         and so is an empty value in a filter such as ``subnet-id``. Where a task passes
         an empty string for an option that it does not need, write ``default(omit)``.
-      - nat_sourcedest - A task without any ID fails instead of reporting ``ok``.
-        If your lists may both be empty, skip the task with ``when``.
-      - site - A ``provision_public_key`` that differs from the key of the existing
-        key pair is refused. It had no effect. If each colleague looks up their own
-        key, remove the variable. To change the key, follow "Add, rotate or revoke
-        an SSH key" in ``docs/operations.md``.
-      - site - ``provision_tags`` must leave room for the cluster's own tags, including
-        those of a failover and a bypass. Most clusters have room for 43 to 46. If
-        ``site`` reports too many, remove some from the variable and from the resources.
-      - site, configure, Terraform - keep a Pacemaker ban, such as one from ``crm_resource
-        --ban`` or ``--move``, and fail while it leaves the cluster without a standby.
-        If ``evernat status`` reports ``by-hand``, run the command that it prints
-        before you upgrade.
-      - tools/bypass.sh - stops before any change if clients would go around an enforcing
-        egress filter or a firewall. To accept that, set ``UNFILTERED=yes`` beside
-        ``CLUSTER`` and ``SUBNET``. Update the copies in your runbooks.
+
+        - ``nat_sourcedest``: a task without any ID fails instead of reporting ``ok``.
+        If your lists may both be empty, skip the task with ``when``.'
+      - '**6. New refusals, which come before any change and name their fix**
+
+
+        - A duration or count outside the range that the settings reference states,
+        such as a timeout or ``cluster_monitor_interval`` of 0, or a negative ``cluster_consensus``.
+        A ``cluster_stickiness`` above 249998 prevented switchovers. With Terraform,
+        ``apply`` fails, and the instances keep their last working release and settings.
+
+        - An invalid ``router_sync_port``, ``monitoring_region``, ``cluster_egress_ip``
+        or ``provision_topic_arn``. The port must not be Corosync''s 5405 or 5406.
+
+        - A webhook''s token or password with ``http://`` to a public name or address.
+
+        - In enforce mode, an entry of ``router_egress`` with a path or query, because
+        it allowed the whole host.
+
+        - Tags that leave no room for the cluster''s own. Most clusters can have 44
+        with Terraform, including ``default_tags``, and 43 to 46 with Ansible, where
+        you also remove the others from the resources. Terraform also refuses keys
+        that begin with ``aws:``, or that the cluster sets itself.
+
+        - Terraform: ``cluster_authkey``, ``cluster_eip_allocation_id``, ``cluster_hosts_replaced``,
+        ``cluster_security_group_ids``, ``router_client_cidrs``, ``router_sync_address``
+        and ``router_sync_peer`` in ``settings``, which were ignored or contradicted
+        the module''s resources. The cluster keeps its key. ``cluster_fencing`` is
+        also refused as ``AWS``.
+
+        - Terraform: an invalid value or a Jinja expression in ``cluster_repair_drift``,
+        ``cluster_session_manager``, ``monitoring_cloudwatch_namespace`` or ``monitoring_topic_arn``,
+        because the instances'' IAM policy depends on them.
+
+        - ``check_plan.py``: every change that can take a NAT''s address, association
+        or attachment, or stop its instance, while a route leads to it. It also refuses
+        an association or attachment whose target the plan does not show, if that
+        could be a NAT.
+
+        - Ansible: a variable that had no effect. That is one in a ``group_vars``
+        or ``host_vars`` folder that Ansible does not read for ``site``, a ``provision_``
+        variable that is set only for the nodes, or a ``provision_public_key`` that
+        differs from the existing key pair''s.
+
+        - Ansible: filter settings outside ``router_egress``, such as unindented keys,
+        ``egress`` or ``router_egress_mode``. If such a variable is your own, rename
+        it, or set ``router_egress: {mode: off}`` if you use no filter.
+
+        - Ansible: nodes that differ in a variable that determines their IAM role,
+        such as ``monitoring_topic_arn``, or that they share, such as ``cluster_token``.
+        The former must not use facts of the nodes.
+
+        - Ansible: in a run that lacks a node, a change of Corosync''s key, timers
+        or nodes, the routing table, the rule priority or replication, turning on
+        fencing, and generating a key.
+
+        - ``site``: a ``provision_elastic_ips`` whose positions have shifted, if that
+        would release an egress IP. With ``provision_network``, it also refuses another
+        working default route in the private table, instead of replacing it.'
       bugfixes:
       - A blank ``cluster_check_interval``, or one with a comment, no longer withholds
         the IAM permissions for the drift check.
@@ -1129,48 +1143,66 @@ releases:
   0.9.0:
     changes:
       breaking_changes:
-      - An EKS address in the nodes' ``cluster_endpoint`` is refused, because every
-        failover would go there. Remove it from the group ``evernat_hosts`` or from
-        ``pair.yml``. It may stay in any other group.
-      - If your tags or the provider's ``default_tags`` have the key ``karpenter.sh/discovery``,
-        the cluster's security groups now get the value ``evernat:excluded`` for it.
-        Karpenter may then replace the nodes that have one of these groups. Before
+      - '**1. Can stop traffic: users of Karpenter**
+
+
+        - If your tags or the provider''s ``default_tags`` have the key ``karpenter.sh/discovery``,
+        the cluster''s security groups now get the value ``evernat:excluded`` for
+        it. Karpenter may then replace the nodes that have one of these groups. Before
         you upgrade, check that your ``EC2NodeClass`` selects another group, and that
-        your workloads tolerate the replacement.
-      - Over ``http://``, a node sends a webhook's token or password only to a private
-        address or to one in its VPC, whatever the server's name. If a name such as
-        ``hooks.internal`` resolves to a public address, the node drops the events
-        and reports the problem ``events``. Change such a ``monitoring_webhook`` to
-        ``https://``, and check it with ``sudo evernat events --test``.
-      - 'With Ansible, only an explicit ``mode`` ends an enforcing egress filter.
-        If ``router_egress`` is unset or empty, ``site``, ``configure`` and the role
-        ``router`` stop instead of removing the filter. To remove it, set ``router_egress:
-        {mode: off}`` for one complete run. Terraform is not affected.'
-      - '``check_plan.py`` and ``show_status.py`` need Python 3.11 or later, like
-        the collection. If ``python3 --version`` is older, call them with a newer
-        interpreter. ``assess.py`` still works with Python 3.9.'
-      - '``provision_system: ubuntu-22.04`` can no longer be deployed, because its
-        Pacemaker cannot recover from a split brain. Build a new cluster, and move
-        the clients as in "Change the topology" in the manual. The value does not
-        stop ``teardown``, ``switchover``, ``to_nat_gateways`` or a bypass.'
-      - '``site`` and Terraform''s plan refuse a ``provision_user_data`` or ``cloud_init``
+        your workloads tolerate the replacement.'
+      - '**2. Everyone**
+
+
+        - Over ``http://``, a node sends a webhook''s token or password only to a
+        private address or to one in its VPC, whatever the server''s name. If a name
+        such as ``hooks.internal`` resolves to a public address, the node drops the
+        events and reports the problem ``events``. Change such a ``monitoring_webhook``
+        to ``https://``, and check it with ``sudo evernat events --test``.
+
+        - ``site`` and Terraform''s plan refuse a ``provision_user_data`` or ``cloud_init``
         that cloud-init would ignore, such as one with a comment before ``#cloud-config``
         or with invalid YAML. Your instances lack what that text installs, which may
         be firewall rules. Correct it, or remove it. With Terraform, a corrected ``cloud_init``
         replaces the instances one at a time. With Ansible, it applies only to instances
         that you rebuild. The check does not stop ``teardown``, ``hand_over`` or ``destroy``.'
-      - '``site`` and ``configure`` refuse every setting in a ``group_vars`` or ``host_vars``
-        folder that Ansible does not read for them: in the working directory, or beside
-        a playbook that imports them. ``teardown`` refuses ``provision_elastic_ips``
-        there. Such a setting was ignored. Move the folders beside your inventory,
-        and pass that to every playbook with ``-i``.'
-      - '``site`` has no tags, and now refuses ``--tags``, with which it did nothing,
-        and ``--skip-tags`` with the tags of ``configure``. Omit these options. A
-        playbook of your own that imports ``site`` may still use any tags.'
-      - '``site``, ``configure`` and the roles ``router``, ``cluster`` and ``monitoring``
+      - '**3. Users of Terraform**
+
+
+        - ``check_plan.py`` and ``show_status.py`` need Python 3.11 or later, like
+        the collection. If ``python3 --version`` is older, call them with a newer
+        interpreter. ``assess.py`` still works with Python 3.9.'
+      - '**4. Users of Ansible**
+
+
+        - Only an explicit ``mode`` ends an enforcing egress filter. If ``router_egress``
+        is unset or empty, ``site``, ``configure`` and the role ``router`` stop instead
+        of removing the filter. To remove it, set ``router_egress: {mode: off}`` for
+        one complete run.
+
+        - ``provision_system: ubuntu-22.04`` can no longer be deployed, because its
+        Pacemaker cannot recover from a split brain. Build a new cluster, and move
+        the clients as in "Change the topology" in the manual. The value does not
+        stop ``teardown``, ``switchover``, ``to_nat_gateways`` or a bypass.
+
+        - ``site``, ``configure`` and the roles ``router``, ``cluster`` and ``monitoring``
         refuse a node with a Python older than 3.11, such as Ubuntu 22.04''s, before
         they change it. Rebuild such nodes on Debian before you upgrade, or move the
         clients to a new cluster.'
+      - '**5. New refusals, which come before any change and name their fix**
+
+
+        - An EKS address in the nodes'' ``cluster_endpoint``, because every failover
+        would go there. It may stay in a group other than ``evernat_hosts``.
+
+        - For ``site`` and ``configure``, any setting in a ``group_vars`` or ``host_vars``
+        folder that Ansible does not read for them, and for ``teardown`` a ``provision_elastic_ips``
+        there. Such a setting was ignored, and takes effect when you move the folder
+        beside your inventory.
+
+        - ``--tags`` with ``site``, which then did nothing, and ``--skip-tags`` with
+        the tags of ``configure``. A playbook of your own that imports ``site`` may
+        still use any tags.'
       bugfixes:
       - A lost probe, followed by a network partition at the end of a switchover,
         no longer moves the Elastic IP back.

@@ -89,7 +89,7 @@ resource "terraform_data" "route_keys" {
 
 # The routes of var.zones.
 # Terraform prints the next line with an error.
-resource "aws_route" "this" { # RouteAlreadyExists after you gave a table another key or zone? Add a moved block: see "create_before_destroy" in docs/terraform-reference.md
+resource "aws_route" "this" { # RouteAlreadyExists after you gave a table another key or zone? Add a moved block: see "create_before_destroy" in docs/reference/terraform.md
   for_each               = local.keyed_routes
   route_table_id         = each.value.route_table_id
   destination_cidr_block = "0.0.0.0/0"

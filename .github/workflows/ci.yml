@@ -30,13 +30,15 @@ jobs:
             suites: emulator/ansible emulator/plugins cores
           - name: Terraform against the emulator
             suites: emulator/terraform
-            opentofu: true
           - name: Network namespaces and the lab
             suites: netns harness/lab
           - name: Faults
             suites: eip eip-ci pair pair-ci zones-ci
           - name: End to end
             suites: e2e-ci readme
+          - name: The default tests with Debian's own Python
+            suites: default
+            debian_python: true
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The lab needs Debian, and creates namespaces, cgroups and overlay mounts. An overlay cannot be stored on the container's own overlay.
@@ -49,7 +51,7 @@ jobs:
       - name: Install the prerequisites
         run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git python3
 
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # the upgrade tests extract earlier releases
           persist-credentials: false
@@ -57,19 +59,25 @@ jobs:
       - name: Let root use the checkout
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
 
-      - name: Install micromamba, with which the tests install OpenTofu
-        if: matrix.opentofu
-        uses: mamba-org/setup-micromamba@v2
+      - name: Install micromamba, with which the tests install OpenTofu and Terraform
+        uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+
+      - name: Install the Python of .python-version
+        if: ${{ !matrix.debian_python }}
+        run: |
+          version=$(cat .python-version)
+          micromamba create --yes --quiet --prefix "/opt/python/$version" --channel conda-forge "python=$version"
+          echo "PYTHON=/opt/python/$version/bin/python" >>"$GITHUB_ENV"
 
       - name: Run the tests
         run: .ci/run ${{ matrix.suites }}
 
       - name: Keep the lab's logs
         if: failure()
-        uses: actions/upload-artifact@v5
+        uses: actions/upload-artifact@v7
         with:
           name: lab-out-${{ strategy.job-index }}
           path: lab/out

@@ -39,7 +39,7 @@ AS_ROOT = "import os, runpy, sys; os.geteuid = int; del sys.argv[0]; runpy.run_p
 
 def documented() -> dict[str, str]:
     """Return the manual's commands, each with the command that undoes it."""
-    page = (ROOT / "docs/operations.md").read_text()
+    page = (ROOT / "docs/reference/instances.md").read_text()
     section = page.partition("\n## Pacemaker's commands\n")[2].partition("\n## ")[0]
     return dict(re.findall(r"(?m)^\| `(.*?)` \|.*\| (?:`(.*)` )?\|$", section))
 

@@ -25,7 +25,8 @@ def words(text: str) -> str:
 def entries(release: dict[str, Any]) -> Iterator[str]:
     """Yield the text of each paragraph and list item of a release."""
     for section in release["changes"].values():
-        yield from section.split("\n\n") if isinstance(section, str) else section
+        for entry in [section] if isinstance(section, str) else section:
+            yield from re.split(r"\n+- |\n\n", entry)
     for added in (
         release.get("modules", []),
         *release.get("plugins", {}).values(),
@@ -39,9 +40,17 @@ def test_the_generated_changelog_has_exactly_the_entries_of_its_source() -> None
     generated = {}
     for release in releases:
         version, _, body = release.partition("\n")
-        blocks = re.split(r"^#.*|^\* |\n\n", body, flags=re.M)
+        blocks = re.split(r"^#.*|^ *[*-] |\n\n", body, flags=re.M)
         generated[version.replace("\\", "")] = sorted(filter(None, map(words, blocks)))
     assert generated == {version: sorted(map(words, entries(each))) for version, each in RELEASES.items()}, FIX
+
+
+def test_the_required_actions_are_numbered_groups() -> None:
+    """The generator sorts the entries, so only their numbers keep the most urgent group first."""
+    for version, release in RELEASES.items():
+        if tuple(map(int, version.split("."))) >= (0, 8):
+            actions = release["changes"].get("breaking_changes", [])
+            assert [each.partition(" ")[0] for each in actions] == [f"**{n}." for n in range(1, len(actions) + 1)]
 
 
 def test_each_listed_module_exists() -> None:

@@ -31,8 +31,9 @@ def test_the_roles_readme_is_current(role):
     assert_current(roles.ROLES / role / "README.md", settings.role_readme(role))
 
 
-def test_each_page_is_generated():
-    assert sorted(path.name for path in reference.FOLDER.glob("*.md")) == reference.PAGES
+def test_each_generated_page_has_a_template():
+    generated = [path.name for path in reference.FOLDER.glob("*.md") if "Generated from the code" in path.read_text()]
+    assert sorted(generated) == reference.PAGES
 
 
 def test_each_problem_has_a_section():

@@ -43,7 +43,7 @@ def test_the_reference_lists_each_report_field_and_shared_object() -> None:
 
 
 def test_the_tasks_name_only_resources_and_outputs_that_exist() -> None:
-    pages = "".join(page.read_text() for page in ROOT.glob("docs/*.md"))
+    pages = "".join(page.read_text() for page in (*ROOT.glob("docs/*.md"), REFERENCE))
     named = set(re.findall(r"module\.nat\.(\w+(?:\.\w+)?)", pages))
     assert named
     assert named <= {*RESOURCES, *terraform_module.blocks("output")}

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Mapping
 from typing import Any
@@ -39,6 +40,12 @@ def of_public_modules() -> dict[str, str]:
 def filled(example: str, values: Mapping[str, str]) -> str:
     """Replace an example's sample IDs and addresses with real ones, as its reader does."""
     return re.sub("|".join(map(re.escape, values)), lambda sample: values[sample[0]], example)
+
+
+def policy_statements(page: str, values: Mapping[str, str]) -> list[dict[str, Any]]:
+    """Return the statements of a page's IAM policy, with real IDs in place of the samples."""
+    [policy] = re.findall(r'^```json\n(\{\n  "Version".*?)^```$', (ROOT / page).read_text(), re.M | re.S)
+    return json.loads(filled(policy, values))["Statement"]
 
 
 def with_keywords(playbook: str, hosts: str, **keywords: Any) -> str:

@@ -19,7 +19,7 @@ COMMAND = re.compile(r"^\$ ((?:.*(?:&&|\||\\)\n)*.+)$", re.M)
 # tests/e2e/ansible/test_manual.py runs on-host (any node) and on-holder (the active node).
 # tests/e2e/control_node/test_manual.py runs on-controller and on-controller-alone (an instance is terminated).
 # tests/e2e/control_node/test_controllers.py runs in-clone.
-# The tests of migrations and of the bypass in tests/e2e and tests/emulator/terraform run in-migration.
+# The tests of migrations, the bypass and own-instances.md in tests/e2e and tests/emulator/terraform run in-migration.
 # tests/support/docs/tutorial.py runs the tutorials, which have their own places.
 # The fault H10-override covers on-host-alone. The others need AWS or a special state.
 PLACES = (

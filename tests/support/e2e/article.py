@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Create the resources of a hand-built NAT cluster, and add what docs/networking.md asks for.
+"""Create the resources of a hand-built NAT cluster, and add what docs/own-instances.md asks for.
 
 They are those of the article "Eliminating your NAT instance as a single point of failure in EC2 VPC" (2013): a role
 with three permissions, two instances and an ENI. The security groups have the ports of docs/security.md from the start.

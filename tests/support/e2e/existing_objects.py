@@ -136,7 +136,7 @@ def right(resources: Any, *actions: str) -> dict[str, Any]:
 
 
 def allow(lab: Lab, *rights: dict[str, Any]) -> None:
-    """Grant the instance role the permissions that docs/networking.md lists."""
+    """Grant the instance role these permissions, in place of its previous ones."""
     document = {"Version": "2012-10-17", "Statement": [*rights]}
     lab.client("iam").put_role_policy(RoleName=ROLE, PolicyName="move", PolicyDocument=json.dumps(document))
 

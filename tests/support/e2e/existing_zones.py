@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: evernat.aws contributors
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Create an instance and its dependencies in each AZ as Terraform would, following docs/networking.md."""
+"""Create an instance and its dependencies in each AZ as Terraform would, following docs/own-instances.md."""
 
 from __future__ import annotations
 
@@ -13,16 +13,8 @@ import yaml
 from lab import ROOT
 from lab.account import Zone
 from lab.lab import Lab
-from tests.support.e2e.existing_objects import (
-    SURROUNDINGS,
-    allow,
-    arns,
-    forward,
-    make_groups,
-    make_hosts,
-    make_role,
-    right,
-)
+from tests.support.docs import examples
+from tests.support.e2e.existing_objects import allow, forward, make_groups, make_hosts, make_role
 
 EXAMPLE = ROOT / "playbooks" / "inventory" / "existing-zones.yml"
 NAMES = ("nat-a", "nat-b")
@@ -109,15 +101,10 @@ def _give_interface(ec2: Any, instance: Any, group: str) -> Any:
 
 
 def _allow_moving(lab: Lab, hosts: list[Host]) -> None:
-    elastic_ips = arns(lab, {"elastic-ip": [host.elastic_ip["AllocationId"] for host in hosts]})
-    tables = arns(lab, {"route-table": [host.zone.private_route_table_id for host in hosts]})
-    interfaces = [host.interface["NetworkInterfaceId"] for host in hosts]
-    instances = [host.instance["InstanceId"] for host in hosts]
-    places = arns(lab, {"network-interface": interfaces, "instance": instances})
-    allow(
-        lab,
-        right("*", "ec2:DescribeAddresses", "ec2:DescribeNetworkInterfaces", *SURROUNDINGS),
-        right([*elastic_ips, *places], "ec2:AssociateAddress", "ec2:DisassociateAddress"),
-        right(elastic_ips, "ec2:CreateTags"),
-        right(tables, "ec2:CreateRoute", "ec2:ReplaceRoute"),
-    )
+    values = {}
+    for number, host in enumerate(hosts):
+        values[f"eipalloc-0123456789abcdef{number}"] = host.elastic_ip["AllocationId"]
+        values[f"eni-0123456789abcdef{number}"] = host.interface["NetworkInterfaceId"]
+        values[f"i-0123456789abcdef{number}"] = host.instance["InstanceId"]
+        values[f"rtb-0123456789abcdef{number}"] = host.zone.private_route_table_id
+    allow(lab, *examples.policy_statements("docs/reference/iam.md", values))

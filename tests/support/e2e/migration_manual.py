@@ -18,7 +18,7 @@ from lab.operator import PLAYBOOK_SECONDS
 from tests.support.docs import manual
 from tests.support.terraform.tofu import install_aws_cli
 
-PAGES = [ROOT / "docs/migration.md", ROOT / "docs/troubleshooting.md"]
+PAGES = [ROOT / "docs/migration.md", ROOT / "docs/own-instances.md", ROOT / "docs/troubleshooting.md"]
 BLOCK = r" *```(\w+).*\n((?:(?! *```).*\n)+) *```\n"
 ADDRESS, GATEWAY = "203.0.113.7", "nat-0123456789abcdef0"
 
