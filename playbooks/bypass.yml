@@ -3,7 +3,7 @@
 ---
 # Send a cluster's clients through NAT gateways in an emergency:  ansible-playbook evernat.aws.bypass -e @pair.yml
 # For a Terraform cluster, pass its inventory with -i, or only -e provision_name=NAME. No instance has to run.
-# "Bypass the cluster" in docs/troubleshooting.md has the variables and the way back.
+# "Bypass the cluster" in docs/troubleshooting.md has the steps and the way back.
 - name: Bypass the cluster
   hosts: "{{ query('evernat.aws.clusters') }}"
   strategy: ansible.builtin.linear
