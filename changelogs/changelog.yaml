@@ -1233,6 +1233,10 @@ releases:
         tags that arrive out of order no longer delay it by 12 s.
       - Replacing the watcher on the target of a switchover no longer stops NAT on
         both instances.
+      - Terraform - after a change of ``spot`` or another replacement of an Auto Scaling
+        group, recent versions of Terraform and the AWS provider failed each plan
+        with ``Unexpected Identity Change``. If you have that error, see "Terraform
+        apply fails" in ``docs/troubleshooting.md``.
       - The checks of the settings no longer run the lookups in your own variables.
       - The cluster recovers from a failed stop without fencing. It could leave the
         clients without NAT beside a healthy standby, or leave NAT and the watcher
@@ -1362,6 +1366,7 @@ releases:
     - configure.yml
     - explicit-filter-mode.yml
     - groups.yml
+    - hook.yml
     - protocol.yml
     - python-311.yml
     - recovery.yml

@@ -7,15 +7,18 @@ from __future__ import annotations
 import base64
 import gzip
 import json
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from lab import ROOT
 from lab.aws.settings import DEBIAN_13_ARM_AMI
 from tests.support.terraform.deployment import Deployment, Expression, deployment
 from tests.support.terraform.tofu import OLDEST_TERRAFORM, Missing, Tofu, copy_module
 
+MOVES_HOOKS_IN_PLACE = "9af6290c"
 SETTINGS = {
     "router_conntrack": {"nf_conntrack_max": 99999},
     "router_egress": {"mode": "enforce", "allow": ["a.example"]},
@@ -61,6 +64,33 @@ def test_a_cluster_is_created_and_destroyed_after_its_image_is_withdrawn(root: D
     assert "There is no AMI" in error
     root.destroy()
     assert root.leftovers() == {}
+
+
+@pytest.mark.slow
+def test_a_replaced_group_blocks_no_plan_and_the_manual_repairs_the_state_of_a_release(
+    root: Deployment, terraform: Tofu
+) -> None:
+    def apply(**arguments: object) -> None:
+        root.write(nat={"zones": zones, "failover": "elastic_ip", "rollout_timeout": 0, **arguments})
+        root.apply()
+
+    root.tofu = terraform
+    zones = root.create_network().zones("a")
+    root.use_module(MOVES_HOOKS_IN_PLACE)
+    apply()
+    apply(spot=True)
+    root.use_module()
+    assert "Unexpected Identity Change" in root.apply(codes=(1,))
+
+    groups = set(root.aws.groups())
+    [repair] = re.findall(r"`(terraform state rm .*?)`", (ROOT / "docs/troubleshooting.md").read_text())
+    terraform.shell(repair)
+    root.apply()
+    assert (set(root.aws.groups()), terraform.changes()) == (groups, "")
+
+    apply(spot=False)
+    assert len(set(root.aws.groups()) - groups) == 1
+    assert terraform.changes() == ""
 
 
 @pytest.mark.slow
