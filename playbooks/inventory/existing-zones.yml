@@ -9,6 +9,7 @@ evernat_hosts:
     nat-b: {ansible_host: 203.0.113.9}
   vars:
     ansible_user: admin
+    ansible_python_interpreter: /usr/bin/python3
 
     cluster_name: nat
     cluster_region: eu-west-1

@@ -201,6 +201,7 @@ output "inventory" {
     hosts = { for name, host in aws_instance.host : name => { ansible_host = host.public_ip } }
     vars = {
       ansible_user               = "admin"
+      ansible_python_interpreter = "/usr/bin/python3"
       cluster_name               = local.name
       cluster_region             = data.aws_region.here.id
       cluster_nodes              = [for name, host in aws_instance.host : { name = name, address = host.private_ip }]

@@ -8,6 +8,7 @@ evernat_hosts:
     nat-b: {ansible_host: 203.0.113.9}
   vars:
     ansible_user: admin
+    ansible_python_interpreter: /usr/bin/python3
     ansible_ssh_private_key_file: ~/.ssh/id_ed25519
 
     cluster_name: nat
