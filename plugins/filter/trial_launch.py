@@ -8,8 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import instance_types
-from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources import user_tags
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import group_tags, instance_types
 
 DOCUMENTATION = r"""
 name: trial_launch
@@ -48,7 +47,7 @@ _value:
 def trial_launch(instance_type: str, tags: Mapping[str, str]) -> dict[str, Any]:
     return {
         "is_burstable": instance_types.is_burstable(instance_type),
-        "group_tags": user_tags.for_security_group(tags),
+        "group_tags": group_tags.for_security_group(tags),
     }
 
 

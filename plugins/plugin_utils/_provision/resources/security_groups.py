@@ -21,8 +21,8 @@ from ansible_collections.evernat.aws.plugins.module_utils._aws.pair_info import 
     tag_list,
     tag_specifications,
 )
+from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model import group_tags
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.settings import Settings
-from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources import user_tags
 from ansible_collections.evernat.aws.plugins.plugin_utils._provision.resources.teardown_scope import (
     TeardownScope,
     describe_interface,
@@ -234,7 +234,7 @@ def plan(found: JsonObject, wanted: Group, tags: Mapping[str, str]) -> Plan:
     surplus = _surplus(found.get("IpPermissions", []), wanted.rules, found.get("GroupId", ""))
     closed = f", which no longer allows {' and '.join(map(_format_rule, surplus))}" if surplus else ""
     text = f"{'change' if found else 'create'} the security group {wanted.name}{closed}"
-    tags = {**user_tags.for_security_group(tags), "Name": wanted.name}
+    tags = {**group_tags.for_security_group(tags), "Name": wanted.name}
     if found:
         missing = {"Resources": [found["GroupId"]], "Tags": tag_list(missing_tags(found, tags))}
         yield [Step(text, "ec2", "create_tags", missing)] if missing["Tags"] else []

@@ -24,8 +24,6 @@ from ansible_collections.evernat.aws.plugins.plugin_utils._provision.model.wordi
 
 AwsObject = Mapping[str, Any]
 OWN_PREFIX = "evernat:"
-KARPENTER_KEY = "karpenter.sh/discovery"
-NO_EKS_CLUSTER = "evernat:excluded"  # no EKS cluster's name has a colon
 # The tag keys that the instance metadata can show.
 METADATA_KEY_PATTERN = re.compile("[0-9a-zA-Z_+=,.@:-]+")
 RESERVED_METADATA_KEYS = (".", "..", "_index")
@@ -48,11 +46,6 @@ class Resource(NamedTuple):
 def of_user(wanted: Settings) -> dict[str, str]:
     """Return provision_tags as AWS stores them."""
     return {str(key): str(value) for key, value in wanted["tags"].items()}
-
-
-def for_security_group(tags: Mapping[str, str]) -> dict[str, str]:
-    """Return the tags with a value that Karpenter does not select. It would give its nodes the open security group."""
-    return {key: NO_EKS_CLUSTER if key == KARPENTER_KEY else value for key, value in tags.items()}
 
 
 def metadata_option(tags: Mapping[str, str]) -> dict[str, str]:
